@@ -10,10 +10,11 @@
 
   <artifactId>client</artifactId>
 
-  <description>Producer, reader and admin over the public API.</description>
+  <description>The Java client: producer, consumer, reader and admin client for the gRPC API.</description>
 
   <properties>
-    <!-- Programs of others use it: the oldest Java that is still widely run and has what the code needs. -->
+    <!-- Applications depend on this module, so it targets the oldest widely used Java version that has the features it
+         needs. -->
     <maven.compiler.release>21</maven.compiler.release>
     <maven.compiler.testRelease>25</maven.compiler.testRelease>
   </properties>
@@ -35,7 +36,7 @@
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty</artifactId>
     </dependency>
-    <!-- Only a type in the signature of a negotiator: see LargeHttp2Frames. -->
+    <!-- Needed only for a type in the signature of a protocol negotiator; see LargeHttp2Frames. -->
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-core</artifactId>
@@ -61,8 +62,8 @@
       <groupId>io.netty</groupId>
       <artifactId>netty-handler</artifactId>
     </dependency>
-    <!-- The rest of Netty. The parent's BOM does not reach the programs that depend on the client: what is not named
-         here would come in the version that gRPC asks for, and not fit. -->
+    <!-- The remaining Netty modules. The parent's BOM does not apply to applications that depend on the client, so a
+         module that is not listed here would resolve to gRPC's incompatible version. -->
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-codec-compression</artifactId>
@@ -88,7 +89,7 @@
       <artifactId>netty-transport-native-unix-common</artifactId>
       <scope>runtime</scope>
     </dependency>
-    <!-- Only for ClientMetrics; a program that uses it brings it. -->
+    <!-- Needed only for ClientMetrics. Applications that use it provide this dependency. -->
     <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-core</artifactId>
@@ -99,13 +100,13 @@
       <artifactId>grpc-inprocess</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- Says which bytes its serializers write. -->
+    <!-- The reference for the bytes that Kafka's serializers write. -->
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-clients</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- An example of a format that the client does not bring. -->
+    <!-- An example of a serialization format that the client does not include. -->
     <dependency>
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>

@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
-/// When a record counts as delivered.
+/// The acknowledgement that a producer waits for before it considers a record delivered, like
+/// Kafka's `acks` setting.
 public enum Acks {
-    /// Every in-sync replica has it at the topic's durability level.
+    /// Waits until every in-sync replica has the record at the topic's durability level
+    /// (`acks=all`).
     ALL,
-    /// The leader has appended it. It can be lost with the leader.
+    /// Waits until the leader has appended the record (`acks=1`). The record can be lost if the
+    /// leader fails.
     LEADER,
-    /// It was written to the connection. Nothing is retried, nothing is known; receipts have no
-    /// offset.
+    /// Does not wait for an acknowledgement (`acks=0`). Nothing is retried, errors on the server
+    /// are not reported, and receipts have no offset.
     NONE
 }

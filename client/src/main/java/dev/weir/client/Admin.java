@@ -61,13 +61,23 @@ import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/// Looks at a cluster and changes it. Every call blocks until it is answered, at most for the
-/// request timeout; a change that is answered is committed. Any thread.
+/// The administrative client, which inspects and manages topics, configuration, consumer groups,
+/// brokers and the metadata quorum. Obtain it from [WeirClient#admin].
 ///
-/// Questions are asked again while the cluster is not ready or not reached. A change is sent again
-/// only after an answer that says it was not made.
+/// Thread-safe. Methods block until the cluster responds, and each request that they send is
+/// limited by [ConnectionConfig#requestTimeout]. A change is committed when its method returns.
+/// Several methods return a *metadata offset*, the position of the change in the cluster's metadata
+/// log.
 ///
-/// Every method throws [ClientException]: `Refused` with the server's reason, or `Unreachable`.
+/// Read-only requests are retried while the cluster is unreachable or not ready. A change is
+/// retried only after a response which shows that it was not applied.
+///
+/// Every method can throw a [ClientException]:
+///
+/// - [ClientException.Rejected] carries the server's reason (see `docs/reference/errors.md`). With
+///   `CHANGE_OUTCOME_UNKNOWN`, the change may or may not have been applied.
+/// - [ClientException.Unreachable] means that no response arrived in time. A change may or may not
+///   have been applied.
 public final class Admin {
 
     private final RetryingRpcClient rpc;
@@ -80,7 +90,8 @@ public final class Admin {
 
     /// Creates a topic.
     ///
-    /// @param validateOnly checks everything and changes nothing
+    /// @param validateOnly whether to validate the request without creating the topic
+    /// @return the new topic, or the topic that would be created
     public TopicDescription createTopic(NewTopic topic, boolean validateOnly) {
         var request =
                 CreateTopicRequest.newBuilder()
@@ -94,25 +105,31 @@ public final class Admin {
         return ProtoConverter.topic(response.getTopic(), response.getMetadataOffset());
     }
 
-    /// Deletes a topic and its records.
+    /// Deletes a topic and all of its records. This cannot be undone.
     ///
-    /// @return metadata offset of the deletion
+    /// @return the metadata offset of the deletion
     public long deleteTopic(String name) {
         var request =
                 DeleteTopicRequest.newBuilder().setTopic(ProtoConverter.topicRef(name)).build();
         return mutate(stub -> stub.deleteTopic(request)).getMetadataOffset();
     }
 
-    /// Adds partitions, sets and removes configs, with [AlterMode#KEEP_RECORDS].
+    /// Adds partitions to a topic and changes its configuration, with [AlterMode#KEEP_RECORDS]. A
+    /// change that would delete stored records is rejected.
     ///
-    /// @param validateOnly checks everything and changes nothing
+    /// @param validateOnly whether to validate the change without applying it
+    /// @return the topic after the change, with any warnings
     public AlteredTopic alterTopic(String name, TopicChange change, boolean validateOnly) {
         return alterTopic(
                 name, change, validateOnly ? AlterMode.VALIDATE_ONLY : AlterMode.KEEP_RECORDS);
     }
 
-    /// Adds partitions, sets and removes configs. Durations and sizes may have a unit, such as
-    /// `7d`.
+    /// Atomically adds partitions to a topic and sets or removes configuration values. Durations
+    /// and sizes may have a unit, such as `7d`.
+    ///
+    /// @param mode whether to apply the change, and whether it may delete stored records
+    /// @return the topic after the change, with any warnings and the records that the change
+    ///   deletes
     public AlteredTopic alterTopic(String name, TopicChange change, AlterMode mode) {
         var request =
                 AlterTopicRequest.newBuilder()
@@ -130,12 +147,14 @@ public final class Admin {
                 response.getDeletionPlan());
     }
 
-    /// Deletes the oldest records of partitions. They never come back, whoever leads later; records
-    /// of a topic that is only compacted cannot be deleted.
+    /// Deletes the records before a position in each partition (KIP-107). The deletion is
+    /// permanent, even across leader changes. Records cannot be deleted from a topic whose cleanup
+    /// policy is only `compact`.
     ///
-    /// @param before the first record that stays, by partition; [StartPosition#LATEST] deletes all
-    ///   that is committed
-    /// @return one result a partition, in the order of the map
+    /// @param before the first record to keep in each partition; [StartPosition#LATEST] deletes all
+    ///   committed records
+    /// @return one result per partition, in the map's iteration order. Check
+    ///   [DeletedRecords#failure], because partitions can fail individually.
     public List<DeletedRecords> deleteRecords(Map<TopicPartition, StartPosition> before) {
         var request = DeleteRecordsRequest.newBuilder();
         before.forEach(
@@ -150,7 +169,9 @@ public final class Admin {
                 .toList();
     }
 
-    /// All topics, by name.
+    /// Returns all topics, sorted by name.
+    ///
+    /// @param includeInternal whether to include Weir's internal topics
     public List<TopicListing> listTopics(boolean includeInternal) {
         var request = ListTopicsRequest.newBuilder().setIncludeInternal(includeInternal).build();
         return query(stub -> stub.listTopics(request)).getTopicsList().stream()
@@ -158,7 +179,8 @@ public final class Admin {
                 .toList();
     }
 
-    /// One topic in full.
+    /// Returns the description of a topic, including the replicas, leader and offsets of each
+    /// partition.
     public TopicDescription describeTopic(String name) {
         var request =
                 DescribeTopicRequest.newBuilder().setTopic(ProtoConverter.topicRef(name)).build();
@@ -167,8 +189,8 @@ public final class Admin {
                 offsets.withOffsets(response.getTopic()), response.getMetadataOffset());
     }
 
-    /// What the replicas of a topic take of their nodes' disks: by partition, then by node. Those
-    /// of nodes that do not answer are missing.
+    /// Returns the disk usage of a topic's replicas, sorted by partition and then by node. Replicas
+    /// on nodes that do not respond are omitted.
     public List<ReplicaUsage> describeReplicas(String topic) {
         var request =
                 DescribeReplicasRequest.newBuilder()
@@ -179,10 +201,12 @@ public final class Admin {
                 .toList();
     }
 
-    /// Brings back a partition that has no leader because its replicas have lost files. It keeps
+    /// Recovers a partition that is offline because its replicas have lost files. The salvage keeps
     /// every record that any replica still has, and never reuses an offset.
     ///
-    /// @param timeout replaces the request timeout, because each replica reads its whole log
+    /// @param mode whether to preview or execute the salvage
+    /// @param timeout used instead of the request timeout, because each replica reads its whole log
+    /// @return the offsets of the rebuilt log and the ranges that are lost
     public SalvageResult salvagePartition(
             TopicPartition partition, SalvageResult.Mode mode, Duration timeout) {
         var request =
@@ -196,7 +220,7 @@ public final class Admin {
                 mutate(stub -> stub.withDeadlineAfter(timeout).salvagePartition(request)));
     }
 
-    /// The configuration of a scope.
+    /// Returns the effective configuration of a resource, with the source of each value.
     public List<ConfigValue> describeConfigs(ConfigResource scope) {
         var request =
                 DescribeConfigsRequest.newBuilder().setScope(ProtoConverter.scope(scope)).build();
@@ -208,16 +232,21 @@ public final class Admin {
         return response.getConfigsList().stream().map(ProtoConverter::config).toList();
     }
 
-    /// Sets and removes configuration keys of a scope, all or nothing, with
-    /// [AlterMode#KEEP_RECORDS].
+    /// Atomically sets and removes configuration values of a resource, with
+    /// [AlterMode#KEEP_RECORDS]. A change that would delete stored records is rejected.
     ///
-    /// @return metadata offset of the change
+    /// @param set the values to set, by key
+    /// @param remove the keys whose value at this resource is removed
+    /// @return the metadata offset of the change
     public long alterConfigs(ConfigResource scope, Map<String, String> set, List<String> remove) {
         return alterConfigs(scope, set, remove, AlterMode.KEEP_RECORDS).getMetadataOffset();
     }
 
-    /// Sets and removes configuration keys of a scope, all or nothing.
+    /// Atomically sets and removes configuration values of a resource.
     ///
+    /// @param set the values to set, by key
+    /// @param remove the keys whose value at this resource is removed
+    /// @param mode whether to apply the change, and whether it may delete stored records
     /// @return the metadata offset of the change, and the stored records that it deletes
     public AlterConfigsResponse alterConfigs(
             ConfigResource scope, Map<String, String> set, List<String> remove, AlterMode mode) {
@@ -232,11 +261,12 @@ public final class Admin {
         return mutate(stub -> stub.alterConfigs(request));
     }
 
-    /// Lists, and optionally deletes, the partition directories of a node that belong to earlier
-    /// metadata.
+    /// Lists, and optionally deletes, a node's orphaned partition directories: those created under
+    /// an earlier metadata log, which the current metadata does not include.
     ///
     /// @param topicIds the topics to select; empty selects all
-    /// @param allowDeletion whether to delete them, which cannot be undone
+    /// @param allowDeletion whether to delete the directories, which cannot be undone
+    /// @return the selected directories
     public List<OrphanedPartition> deleteOrphanedPartitions(
             int nodeId, List<String> topicIds, boolean allowDeletion) {
         var request =
@@ -248,30 +278,34 @@ public final class Admin {
         return mutate(stub -> stub.deleteOrphanedPartitions(request)).getPartitionsList();
     }
 
-    /// The nodes, as the metadata have them.
+    /// Returns the cluster id, the active controller and the registered brokers, from the metadata
+    /// alone.
     public ClusterDescription describeCluster() {
         return describeCluster(false);
     }
 
-    /// The nodes.
+    /// Returns the cluster id, the active controller and the registered brokers.
     ///
-    /// @param queryNodes whether each is asked what it runs and what its clock shows; takes 2 s
-    ///   where one is silent
+    /// @param queryNodes whether to also ask each broker for its version and clock status. An
+    ///   unresponsive broker delays the call by 2 seconds.
     public ClusterDescription describeCluster(boolean queryNodes) {
         var request = DescribeClusterRequest.newBuilder().setIncludeNodeInfo(queryNodes).build();
         return ProtoConverter.cluster(query(stub -> stub.describeCluster(request)));
     }
 
-    /// The metadata quorum.
+    /// Returns the state of the metadata quorum, including its leader and voters.
     public QuorumDescription describeQuorum() {
         return ProtoConverter.quorum(
                 query(stub -> stub.describeQuorum(DescribeQuorumRequest.getDefaultInstance())));
     }
 
-    /// Adds a voter, which runs and waits for it, to the metadata quorum.
+    /// Adds a voter to the metadata quorum. The node must already be running, and catches up before
+    /// it votes.
     ///
-    /// @param directoryId of its metadata directory, as `weir format` printed it
-    /// @param host where the other voters reach it
+    /// @param directoryId the id of its metadata directory, as printed by `weir format`
+    /// @param host the host at which the other voters reach it
+    /// @param port its quorum port
+    /// @return the voters after the change
     public List<QuorumDescription.Voter> addVoter(
             int nodeId, String directoryId, String host, int port) {
         var request =
@@ -284,7 +318,11 @@ public final class Admin {
         return ProtoConverter.voters(mutate(stub -> stub.addVoter(request)).getVotersList());
     }
 
-    /// Removes a voter, live or lost, from the metadata quorum.
+    /// Removes a voter from the metadata quorum, whether or not it is running. Rejected if the
+    /// remaining live voters would not form a majority.
+    ///
+    /// @param directoryId the id of the voter's metadata directory, as shown by [#describeQuorum]
+    /// @return the voters after the change
     public List<QuorumDescription.Voter> removeVoter(int nodeId, String directoryId) {
         var request =
                 RemoveVoterRequest.newBuilder()
@@ -294,12 +332,15 @@ public final class Admin {
         return ProtoConverter.voters(mutate(stub -> stub.removeVoter(request)).getVotersList());
     }
 
-    /// Gives partitions back to their preferred leaders, or has any live replica lead where nobody
-    /// does, which loses records.
+    /// Runs a preferred or an unclean leader election.
     ///
-    /// @param topic null for all topics
-    /// @param partitions of the topic; empty for all of them
-    /// @return partitions that have another leader now
+    /// @param topic the topic, or `null` for all topics, which an unclean election does not allow
+    /// @param partitions the partition numbers, or empty for all partitions of the topic; ignored
+    ///   if `topic` is `null`
+    /// @param unclean `false` moves leadership to each preferred replica that is live and in sync.
+    ///   `true` elects any live replica for partitions without a leader, **which can lose
+    ///   acknowledged records**.
+    /// @return the partitions that the election changed
     public List<TopicPartition> electLeaders(
             @Nullable String topic, List<Integer> partitions, boolean unclean) {
         var request =
@@ -322,32 +363,36 @@ public final class Admin {
                 .toList();
     }
 
-    /// Forgets a broker that is down for good and holds no replicas.
+    /// Removes the registration of a broker that is permanently down. Rejected if the broker is
+    /// live or still has replicas.
     ///
-    /// @return metadata offset of the change
+    /// @return the metadata offset of the change
     public long removeBroker(int nodeId) {
         var request = RemoveBrokerRequest.newBuilder().setNodeId(nodeId).build();
         return mutate(stub -> stub.removeBroker(request)).getMetadataOffset();
     }
 
-    /// The whole metadata, as the wire has it.
+    /// Returns the complete cluster metadata as a protocol message.
     ///
-    /// @param atOffset as it was at this metadata offset; empty: now
+    /// @param atOffset the metadata offset at which to read past metadata, or empty for the current
+    ///   metadata
     public GetMetadataResponse metadata(OptionalLong atOffset) {
         var request = GetMetadataRequest.newBuilder();
         atOffset.ifPresent(request::setAtOffset);
         return query(stub -> stub.getMetadata(request.build()));
     }
 
-    /// Follows the metadata.
+    /// Opens a stream of metadata changes. The caller must close it.
     ///
-    /// @param afterOffset go on after this metadata offset; empty: begin with a snapshot
+    /// @param afterOffset the metadata offset after which to resume, or empty to start with a
+    ///   snapshot
     public MetadataWatch watchMetadata(OptionalLong afterOffset) {
         return new ReconnectingMetadataWatch(rpc, afterOffset);
     }
 
-    /// Why a partition is unavailable, under-replicated or behind, as the wire has it: a finding
-    /// has a code for programs and a sentence for people. Any node may be asked.
+    /// Explains why a partition is unavailable, under-replicated or lagging. Each finding in the
+    /// response has a machine-readable code and a human-readable message. Any node can serve the
+    /// request.
     public ExplainPartitionResponse explainPartition(TopicPartition partition) {
         var request =
                 ExplainPartitionRequest.newBuilder()
@@ -357,10 +402,10 @@ public final class Admin {
         return explain(stub -> stub.explainPartition(request));
     }
 
-    /// What became of one offset: whether consumers are given it, and why not. The record itself is
-    /// not in the answer.
+    /// Explains whether the record at an offset is visible to consumers, and if not, why. The
+    /// response does not contain the record.
     ///
-    /// @param offset 0 or more; there need not be a record
+    /// @param offset at least 0; there need not be a record at this offset
     public ExplainRecordResponse explainRecord(TopicPartition partition, long offset) {
         var request =
                 ExplainRecordRequest.newBuilder()
@@ -371,21 +416,22 @@ public final class Admin {
         return explain(stub -> stub.explainRecord(request));
     }
 
-    /// Why a consumer group does not read, is behind or does not settle.
+    /// Explains why a consumer group is not consuming, is lagging, or does not finish rebalancing.
     public ExplainGroupResponse explainGroup(String group) {
         var request = ExplainGroupRequest.newBuilder().setGroup(group).build();
         return explain(stub -> stub.explainGroup(request));
     }
 
-    /// Whether all is well in the whole cluster, and if not, who has to do something.
+    /// Reports whether the cluster is healthy, and if not, what is wrong and whether an operator
+    /// must act.
     public ExplainClusterResponse explainCluster() {
         return explain(stub -> stub.explainCluster(ExplainClusterRequest.getDefaultInstance()));
     }
 
-    /// What was changed in the cluster, and by whom, the newest first.
+    /// Returns recent changes to the cluster metadata and who requested them, newest first.
     ///
-    /// @param text that a change's words have in them; empty: all
-    /// @param maxResults at least 1
+    /// @param text a substring that a change's description must contain; empty matches all
+    /// @param maxResults the maximum number of changes, from 1 to 1000
     public List<HistoryEntry> listChanges(String text, int maxResults) {
         var request = ListChangesRequest.newBuilder().setText(text).setMax(maxResults).build();
         return rpc.query(
@@ -396,13 +442,13 @@ public final class Admin {
                 .getChangesList();
     }
 
-    /// The node that answers, and its limits.
+    /// Returns the identity and limits of the node that serves the request.
     public ServerInfo serverInfo() {
         return ProtoConverter.serverInfo(
                 query(stub -> stub.getServerInfo(GetServerInfoRequest.getDefaultInstance())));
     }
 
-    /// All consumer groups, by name.
+    /// Returns all consumer groups, sorted by name.
     public List<GroupListing> listGroups() {
         return queryGroups(stub -> stub.listGroups(ListGroupsRequest.getDefaultInstance()))
                 .getGroupsList()
@@ -411,32 +457,41 @@ public final class Admin {
                 .toList();
     }
 
-    /// One consumer group in full: members, offsets, lag. `Refused` with `UNKNOWN_GROUP` if it has
-    /// neither members nor offsets.
+    /// Returns a consumer group's members, committed offsets and lag.
+    ///
+    /// @throws ClientException.Rejected with `UNKNOWN_GROUP` if the group has neither members nor
+    ///   offsets
     public GroupDescription describeGroup(String group) {
         var request = DescribeGroupRequest.newBuilder().setGroup(group).build();
         return GroupProtoConverter.group(queryGroups(stub -> stub.describeGroup(request)));
     }
 
-    /// Forgets a consumer group and its offsets. `Refused` with `GROUP_NOT_EMPTY` while it has
-    /// members.
+    /// Deletes a consumer group and its committed offsets.
+    ///
+    /// @throws ClientException.Rejected with `GROUP_NOT_EMPTY` if the group has members
     public void deleteGroup(String group) {
         var request = DeleteGroupRequest.newBuilder().setGroup(group).build();
         mutateGroups(stub -> stub.deleteGroup(request));
     }
 
-    /// Sets where a consumer group goes on, all or nothing; makes the group if there is none.
-    /// `Refused` with `GROUP_NOT_EMPTY` while a member owns one of the partitions.
+    /// Atomically sets a consumer group's committed offsets. Creates the group if it does not
+    /// exist.
     ///
-    /// @param offsets of the next record to read
+    /// @param offsets the offset of the next record to read in each partition
+    /// @throws ClientException.Rejected with `GROUP_NOT_EMPTY` if a member owns one of the
+    ///   partitions
     public void alterGroupOffsets(String group, Map<TopicPartition, Long> offsets) {
         alterGroupOffsets(group, offsets, Map.of());
     }
 
-    /// The same, with what the group's programs keep beside their offsets.
+    /// Atomically sets a consumer group's committed offsets, with application-defined metadata.
+    /// Creates the group if it does not exist.
     ///
-    /// @param offsets of the next record to read
-    /// @param metadata at most 4096 characters for a partition; may lack some
+    /// @param offsets the offset of the next record to read in each partition
+    /// @param metadata at most 4096 characters per partition; partitions without an entry get an
+    ///   empty string
+    /// @throws ClientException.Rejected with `GROUP_NOT_EMPTY` if a member owns one of the
+    ///   partitions
     public void alterGroupOffsets(
             String group, Map<TopicPartition, Long> offsets, Map<TopicPartition, String> metadata) {
         var request = CommitOffsetsRequest.newBuilder().setGroup(group);
@@ -451,22 +506,28 @@ public final class Admin {
         mutateGroups(stub -> stub.commitOffsets(request.build()));
     }
 
-    /// Forgets how far a consumer group got in these partitions: it begins there as if it had never
-    /// read them. Refused like [#alterGroupOffsets].
+    /// Deletes a consumer group's committed offsets for these partitions. Its consumers then start
+    /// at their [ConsumerConfig#autoOffsetReset] position.
+    ///
+    /// @throws ClientException.Rejected with `GROUP_NOT_EMPTY` if a member owns one of the
+    ///   partitions
     public void deleteGroupOffsets(String group, Collection<TopicPartition> partitions) {
         var request = CommitOffsetsRequest.newBuilder().setGroup(group);
         partitions.forEach(partition -> request.addRemoved(partitionRef(partition)));
         mutateGroups(stub -> stub.commitOffsets(request.build()));
     }
 
-    /// Has a consumer group go on elsewhere. Refused like [#alterGroupOffsets].
+    /// Resets a consumer group's committed offsets to a position. Creates the group if it does not
+    /// exist.
     ///
-    /// @param partitions [#partitionsFor] names those of a whole topic
-    /// @param position of each partition; an offset outside of the log becomes the nearest one in
-    ///   it
-    /// @param dryRun says what would change, also while members own the partitions, and changes
-    ///   nothing
-    /// @return one for each partition, in their order
+    /// @param partitions the partitions to reset; [#partitionsFor] lists those of a topic
+    /// @param position the new position in each partition. An explicit offset is clamped to the
+    ///   range from the log start offset to the high watermark.
+    /// @param dryRun whether to return the result without applying it, which works even if members
+    ///   own the partitions
+    /// @return the old and new offset of each partition, in the order of `partitions`
+    /// @throws ClientException.Rejected with `GROUP_NOT_EMPTY` if a member owns one of the
+    ///   partitions
     public List<OffsetReset> resetOffsets(
             String group,
             Collection<TopicPartition> partitions,
@@ -476,13 +537,16 @@ public final class Admin {
                 group, resetPlannerFor(group).resetTo(partitions, position), dryRun);
     }
 
-    /// Has a consumer group read records again, or leave some out. Refused like
-    /// [#alterGroupOffsets].
+    /// Moves a consumer group's committed offsets backwards or forwards. A partition without a
+    /// committed offset is shifted from its log start offset. The result is clamped to the range
+    /// from the log start offset to the high watermark.
     ///
-    /// @param records in each partition: negative to go back, positive to go on, from the committed
-    ///   offset, or from the log start where nothing was committed; never beyond the log
+    /// @param records the number of offsets to shift in each partition: negative to read again,
+    ///   positive to skip
     /// @param dryRun as in [#resetOffsets]
-    /// @return one for each partition, in their order
+    /// @return the old and new offset of each partition, in the order of `partitions`
+    /// @throws ClientException.Rejected with `GROUP_NOT_EMPTY` if a member owns one of the
+    ///   partitions
     public List<OffsetReset> shiftOffsets(
             String group, Collection<TopicPartition> partitions, long records, boolean dryRun) {
         return applyUnlessDryRun(
@@ -513,7 +577,7 @@ public final class Admin {
         return resets;
     }
 
-    /// All partitions of a topic, ascending.
+    /// Returns all partitions of a topic, in ascending order.
     public List<TopicPartition> partitionsFor(String topic) {
         var request =
                 DescribeTopicRequest.newBuilder().setTopic(ProtoConverter.topicRef(topic)).build();

@@ -5,10 +5,11 @@ import dev.weir.api.v1.DeletionPlan;
 
 import java.util.List;
 
-/// A topic after a change.
+/// The result of altering a topic with [Admin].
 ///
-/// @param warnings for people, for example that keys now map to other partitions
-/// @param deletionPlan the stored records that the change deletes; has no partitions if there are
+/// @param topic the topic after the change
+/// @param warnings human-readable warnings, for example that keys now map to different partitions
+/// @param deletionPlan the stored records that the change deletes; lists no partitions if there are
 ///   none
 public record AlteredTopic(
         TopicDescription topic, List<String> warnings, DeletionPlan deletionPlan) {}

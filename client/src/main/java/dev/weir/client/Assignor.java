@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
-/// How a group's partitions are spread over its members. A group goes by what most of them ask for.
+/// The strategy by which the group coordinator assigns partitions to the members of a consumer
+/// group. A group uses the strategy that most of its members request.
 public enum Assignor {
-    /// As even as it gets, and of those the assignment that moves the fewest partitions.
+    /// Balances the partitions as evenly as possible, and among such assignments chooses the one
+    /// that moves the fewest partitions.
     STICKY,
-    /// Even, topic after topic, whatever the assignment was before.
+    /// Spreads the partitions evenly, topic by topic, regardless of the previous assignment.
     UNIFORM,
-    /// Neighbouring partitions of each topic together, so that equal numbers of different topics
-    /// meet at one member.
+    /// Assigns a contiguous range of each topic's partitions to each member, so that equally
+    /// numbered partitions of different topics go to the same member.
     RANGE,
-    /// Like [#STICKY]; where it costs no evenness, a partition goes to a member in a rack that has
-    /// a replica.
+    /// Like [#STICKY], but prefers a member in a rack that has a replica of the partition, if that
+    /// does not worsen the balance.
     RACK
 }

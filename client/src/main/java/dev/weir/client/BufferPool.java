@@ -7,12 +7,12 @@ import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
 
-/// A producer's memory: arrays that are in use and arrays kept for use, together never more than
-/// the limit. Any thread.
+/// A bounded pool of byte arrays for a producer's record batches. Arrays in use and arrays cached
+/// for reuse together never exceed the limit. Thread-safe.
 final class BufferPool {
 
-    /// Who waits is woken once this part of the limit is free, and has work for a while; woken for
-    /// each array, it would cost two switches of threads a batch.
+    /// Waiters are woken once this fraction (1/n) of the limit is free. Waking them for each array
+    /// would cost two context switches per batch.
     private static final int WAKEUP_FREE_DIVISOR = 8;
 
     private final long limitBytes;
@@ -26,7 +26,7 @@ final class BufferPool {
         this.limitBytes = limitBytes;
     }
 
-    /// Whether someone waits for memory.
+    /// Returns whether any thread is waiting for memory.
     boolean hasWaiters() {
         return waiters > 0;
     }
@@ -35,7 +35,7 @@ final class BufferPool {
         return usedBytes;
     }
 
-    /// An array of exactly this size, if there is one within the limit.
+    /// Returns an array of exactly `sizeBytes`, or `null` if that would exceed the limit.
     synchronized byte @Nullable [] tryAllocate(int sizeBytes) {
         if (usedBytes + sizeBytes > limitBytes) {
             return null;
@@ -52,11 +52,10 @@ final class BufferPool {
         return new byte[sizeBytes];
     }
 
-    /// Waits for an array.
+    /// Returns an array of exactly `sizeBytes`, blocking until memory is available.
     ///
-    /// @param deadlineNs monotonic time
-    /// @return `null` if the deadline came first, or the thread was interrupted, which its flag
-    ///   tells
+    /// @param deadlineNs a `System.nanoTime()` value
+    /// @return `null` on timeout or interruption; the interrupt flag is preserved
     synchronized byte @Nullable [] allocate(int sizeBytes, long deadlineNs) {
         waiters++;
         try {
@@ -76,7 +75,7 @@ final class BufferPool {
         }
     }
 
-    /// Takes an array back for use by others.
+    /// Returns an array to the pool for reuse.
     synchronized void deallocate(byte[] buffer) {
         usedBytes -= buffer.length;
         free.computeIfAbsent(buffer.length, ignored -> new ArrayDeque<>()).push(buffer);
@@ -84,14 +83,15 @@ final class BufferPool {
         onReleased();
     }
 
-    /// Counts an array as no longer in use; somebody may still look at it, so it is not used again.
+    /// Releases an array's memory without reusing it, because it may still be referenced.
     synchronized void discard(byte[] buffer) {
         usedBytes -= buffer.length;
         onReleased();
     }
 
-    /// Wakes who waits if memory came back since they were woken last. To be called now and then:
-    /// less than what wakes them by itself may be all that comes.
+    /// Wakes the waiters if any memory was released since the last wakeup. Must be called
+    /// periodically, because the released memory may never reach the threshold for an automatic
+    /// wakeup.
     synchronized void wakeWaiters() {
         if (hasReleasedSinceWakeup) {
             hasReleasedSinceWakeup = false;
@@ -107,7 +107,7 @@ final class BufferPool {
     }
 
     private void evictOne() {
-        // Each large record has an array of its own size.
+        // Remove empty queues, which accumulate because each large record has its own array size.
         free.values().removeIf(ArrayDeque::isEmpty);
         for (var pooled : free.values()) {
             var buffer = pooled.poll();
@@ -116,6 +116,9 @@ final class BufferPool {
                 return;
             }
         }
-        throw new IllegalStateException("freeBytes " + freeBytes + " without free memory");
+        throw new IllegalStateException(
+                "the buffer pool accounts for "
+                        + freeBytes
+                        + " free bytes but holds no free array");
     }
 }

@@ -11,8 +11,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 
-/// Received bytes as a buffer with its array at hand, without a copy where they lie in one piece. A
-/// read-only buffer would hide the array, and CRC and codecs would copy.
+/// Converts a Protocol Buffers `ByteString` to an array-backed `ByteBuffer`, without copying if the
+/// bytes are contiguous. A read-only buffer would hide the array and force the CRC check and
+/// decompression to copy.
 final class ByteStrings {
 
     private ByteStrings() {}
@@ -22,12 +23,12 @@ final class ByteStrings {
         try {
             UnsafeByteOperations.unsafeWriteTo(bytes, output);
         } catch (IOException e) {
-            throw new UncheckedIOException(e); // memory does not fail
+            throw new UncheckedIOException(e); // Cannot happen for in-memory output.
         }
         return output.buffer == null ? ByteBuffer.wrap(bytes.toByteArray()) : output.buffer;
     }
 
-    /// Keeps what is written if it comes at once.
+    /// Captures the written bytes if they all arrive in a single call.
     private static final class SingleChunkOutput extends ByteOutput {
 
         private final int size;
@@ -39,7 +40,7 @@ final class ByteStrings {
 
         @Override
         public void write(byte value) {
-            // One byte is never all of a batch.
+            // A single byte is never a whole batch.
         }
 
         @Override

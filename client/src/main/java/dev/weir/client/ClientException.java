@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/// What can keep a call, a record or a read from succeeding. Every case says whether trying again
-/// can help.
+/// The base class of the errors that the client reports for requests, sends and polls. The nested
+/// subclasses identify the kind of failure, and [#reason] gives a machine-readable code.
 public abstract sealed class ClientException extends RuntimeException {
 
     private ClientException(String message, @Nullable Throwable cause) {
@@ -23,10 +23,12 @@ public abstract sealed class ClientException extends RuntimeException {
         super(message);
     }
 
-    /// A word for scripts: the server's reason where there is one, else one of this client's own.
+    /// Returns a machine-readable error code: the server's reason if there is one (see
+    /// `docs/reference/errors.md`), and otherwise a code defined by the client.
     public abstract String reason();
 
-    /// The server refused, and said why (docs/errors.md).
+    /// The server rejected the request. `docs/reference/errors.md` lists each [#reason] and whether
+    /// a retry can succeed.
     public static final class Rejected extends ClientException {
 
         private final Status.Code code;
@@ -34,9 +36,9 @@ public abstract sealed class ClientException extends RuntimeException {
         private final Map<String, String> metadata;
         private final Optional<Duration> retryDelay;
 
-        /// A refusal as it came over the wire.
+        /// Creates the exception from a gRPC error.
         ///
-        /// @param reason `ErrorInfo.reason`, or the code's name if there is none
+        /// @param reason `ErrorInfo.reason`, or the name of the status code if there is none
         /// @param metadata `ErrorInfo.metadata`
         /// @param retryDelay `RetryInfo.retry_delay`
         public Rejected(
@@ -52,6 +54,7 @@ public abstract sealed class ClientException extends RuntimeException {
             this.retryDelay = retryDelay;
         }
 
+        /// Returns the gRPC status code.
         public Status.Code code() {
             return code;
         }
@@ -61,19 +64,22 @@ public abstract sealed class ClientException extends RuntimeException {
             return reason;
         }
 
-        /// Numbers and names that belong to the reason, by the keys that docs/errors.md lists.
+        /// Returns the details of the error, under the keys that `docs/reference/errors.md` lists
+        /// for its reason. The map is unmodifiable.
         public Map<String, String> metadata() {
             return metadata;
         }
 
-        /// How long the server asks to wait before another attempt; empty: another attempt will not
-        /// help by itself.
+        /// Returns how long the server asks the client to wait before retrying, or empty if it did
+        /// not suggest a retry.
         public Optional<Duration> retryDelay() {
             return retryDelay;
         }
     }
 
-    /// No node answered in time.
+    /// No node responded in time, the connection failed, or the waiting thread was interrupted. A
+    /// request that was sent may still have taken effect. A retry can succeed. The reason is
+    /// `UNREACHABLE`.
     public static final class Unreachable extends ClientException {
 
         public Unreachable(String message, @Nullable Throwable cause) {
@@ -86,16 +92,16 @@ public abstract sealed class ClientException extends RuntimeException {
         }
     }
 
-    /// This program cannot talk to any cluster: a class that the client needs is missing, or is
-    /// there in a version that does not fit. The cause names it.
+    /// A class that the client needs is missing or has an incompatible version. The cause
+    /// identifies it. Retrying cannot help. The reason is `CLIENT_UNUSABLE`.
     public static final class IncompatibleClasspath extends ClientException {
 
         public IncompatibleClasspath(LinkageError cause) {
             super(
-                    "the class path does not fit this client: "
+                    "the class path is incompatible with the Weir client: "
                             + cause
-                            + "; compare the versions of io.netty and io.grpc with those that the"
-                            + " client names",
+                            + "; check that the versions of io.netty and io.grpc match the client's"
+                            + " dependencies",
                     cause);
         }
 
@@ -105,21 +111,23 @@ public abstract sealed class ClientException extends RuntimeException {
         }
     }
 
-    /// A record was not acknowledged within the delivery timeout.
+    /// A record was not acknowledged within the delivery timeout. Sending it again can create a
+    /// duplicate if [#isOutcomeUnknown] is true. The reason is `DELIVERY_TIMEOUT`.
     public static final class DeliveryTimeout extends ClientException {
 
         private final boolean isOutcomeUnknown;
 
-        /// A record out of time.
+        /// Creates the exception.
         ///
-        /// @param cause why the last attempt failed; `null` if there was none
+        /// @param cause the failure of the last attempt, or `null` if there was none
         public DeliveryTimeout(
                 String message, boolean isOutcomeUnknown, @Nullable Throwable cause) {
             super(message, cause);
             this.isOutcomeUnknown = isOutcomeUnknown;
         }
 
-        /// `true`: it was sent, and may be stored. `false`: it was never sent.
+        /// Returns `true` if the record was sent and may have been stored, or `false` if it was
+        /// never sent.
         public boolean isOutcomeUnknown() {
             return isOutcomeUnknown;
         }
@@ -130,8 +138,9 @@ public abstract sealed class ClientException extends RuntimeException {
         }
     }
 
-    /// The record may be stored or not: an attempt went unanswered, and a later one was refused, or
-    /// could have stored it twice because the node forgot the producer.
+    /// A record may or may not have been stored, so sending it again can create a duplicate. An
+    /// attempt got no response, and a later one was rejected or could have stored the record twice
+    /// because the broker had lost the producer's state. The reason is `OUTCOME_UNKNOWN`.
     public static final class OutcomeUnknown extends ClientException {
 
         public OutcomeUnknown(String message, Throwable cause) {
@@ -144,14 +153,18 @@ public abstract sealed class ClientException extends RuntimeException {
         }
     }
 
-    /// The producer's memory stayed full for longer than its `maxBlock`. The record was not taken.
+    /// The producer's buffer stayed full for longer than `maxBlock`. The record was not accepted
+    /// and can safely be sent again. The reason is `MEMORY_EXHAUSTED`.
     public static final class BufferExhausted extends ClientException {
 
         public BufferExhausted(String message) {
             super(message);
         }
 
-        /// @param cause what the last attempt to send failed with; `null` if none did
+        /// Creates the exception.
+        ///
+        /// @param cause the failure of the producer's last send attempt, or `null` if there was
+        ///   none
         public BufferExhausted(String message, @Nullable Throwable cause) {
             super(message, cause);
         }
@@ -162,20 +175,21 @@ public abstract sealed class ClientException extends RuntimeException {
         }
     }
 
-    /// The record fits no batch. It was not taken.
+    /// A record is too large for a batch, even on its own. It was not accepted, and retrying cannot
+    /// help. The reason is `RECORD_TOO_LARGE`.
     public static final class RecordTooLarge extends ClientException {
 
         private final long sizeBytes;
         private final int limitBytes;
 
-        /// A record above the limit.
+        /// Creates the exception.
         ///
-        /// @param sizeBytes size of a batch with this record alone
-        /// @param limitBytes largest batch, inclusive
-        /// @param remedy what allows a larger record, such as the setting to increase
+        /// @param sizeBytes the size of a batch that contains only this record
+        /// @param limitBytes the maximum batch size, inclusive
+        /// @param remedy how to allow a larger record, such as the setting to increase
         public RecordTooLarge(long sizeBytes, int limitBytes, String remedy) {
             super(
-                    "a batch with this record alone has "
+                    "the record is too large: its batch would have "
                             + sizeBytes
                             + " bytes; the limit is "
                             + limitBytes
@@ -185,10 +199,12 @@ public abstract sealed class ClientException extends RuntimeException {
             this.limitBytes = limitBytes;
         }
 
+        /// Returns the size of a batch that contains only this record, in bytes.
         public long sizeBytes() {
             return sizeBytes;
         }
 
+        /// Returns the maximum batch size in bytes, inclusive.
         public int limitBytes() {
             return limitBytes;
         }
@@ -199,9 +215,10 @@ public abstract sealed class ClientException extends RuntimeException {
         }
     }
 
-    /// A stored batch cannot be read: its bytes are damaged, or unfold to more than the reader
-    /// takes. Reading stands before it, and tries it again with every poll, unless the program
-    /// chose to go past it: [ReaderConfig#withSkipCorrupt].
+    /// A stored batch cannot be read, because it is corrupt or decompresses to more than the
+    /// reader's limit. The position stays before the batch, and every poll retries it. To continue,
+    /// seek to [#nextOffset] or enable [ReaderConfig#withSkipCorrupt]. The reason is
+    /// `STORED_BATCH_CORRUPT`.
     public static final class CorruptBatch extends ClientException {
 
         private final TopicPartition partition;
@@ -209,11 +226,11 @@ public abstract sealed class ClientException extends RuntimeException {
         private final OptionalLong nextOffset;
         private final String detail;
 
-        /// A batch that stops a reader.
+        /// Creates the exception.
         ///
-        /// @param offset first offset of the batch
-        /// @param nextOffset first offset after it; empty if that cannot be told
-        /// @param detail what is wrong with it
+        /// @param offset the first offset of the batch
+        /// @param nextOffset the first offset after the batch, or empty if it is unknown
+        /// @param detail a description of the corruption
         public CorruptBatch(
                 TopicPartition partition,
                 long offset,
@@ -229,14 +246,14 @@ public abstract sealed class ClientException extends RuntimeException {
 
         private static String describe(
                 TopicPartition partition, long offset, OptionalLong nextOffset, String detail) {
-            var text = partition + ": the batch at offset " + offset + " is damaged: " + detail;
+            var text = partition + ": the batch at offset " + offset + " is corrupt: " + detail;
             return nextOffset.isEmpty()
                     ? text
                     : text
-                            + "; to go on at "
+                            + "; to skip its records and resume at offset "
                             + nextOffset.getAsLong()
-                            + " without its records, set skipCorrupt, or seek; for a group: weir"
-                            + " group reset-offsets GROUP --topic "
+                            + ", set skipCorrupt or seek; for a group, run: weir group"
+                            + " reset-offsets GROUP --topic "
                             + partition.topic()
                             + ":"
                             + partition.partition()
@@ -244,21 +261,22 @@ public abstract sealed class ClientException extends RuntimeException {
                             + nextOffset.getAsLong();
         }
 
+        /// Returns the partition that contains the batch.
         public TopicPartition partition() {
             return partition;
         }
 
-        /// First offset of the batch.
+        /// Returns the first offset of the batch.
         public long offset() {
             return offset;
         }
 
-        /// Where the records after the batch begin; empty if that cannot be told.
+        /// Returns the first offset after the batch, or empty if it is unknown.
         public OptionalLong nextOffset() {
             return nextOffset;
         }
 
-        /// What is wrong with it.
+        /// Returns a description of the corruption.
         public String detail() {
             return detail;
         }
@@ -269,17 +287,22 @@ public abstract sealed class ClientException extends RuntimeException {
         }
     }
 
-    /// A consumer has no place to begin: the group never committed in these partitions, and the
-    /// configuration names no start. Seek, and poll on.
+    /// A consumer has no starting position, because its group has no committed offset for some
+    /// partitions and [ConsumerConfig#autoOffsetReset] is not set. Call [Consumer#seek] for each of
+    /// them and poll again. The reason is `NO_START`.
     public static final class NoOffsetForPartition extends ClientException {
 
         private final Set<TopicPartition> partitions;
 
         public NoOffsetForPartition(Set<TopicPartition> partitions) {
-            super("nothing is committed, and no start is configured, for " + partitions);
+            super(
+                    "no committed offset for "
+                            + partitions
+                            + " and no autoOffsetReset is configured; set it, or call seek");
             this.partitions = Set.copyOf(partitions);
         }
 
+        /// Returns the partitions that have no position, as an unmodifiable set.
         public Set<TopicPartition> partitions() {
             return partitions;
         }
@@ -290,7 +313,7 @@ public abstract sealed class ClientException extends RuntimeException {
         }
     }
 
-    /// The producer, consumer, reader or client was closed.
+    /// The producer, consumer, reader or client has been closed. The reason is `CLOSED`.
     public static final class Closed extends ClientException {
 
         public Closed(String message) {

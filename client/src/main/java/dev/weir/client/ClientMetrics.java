@@ -11,18 +11,22 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
 
-/// Figures of producers and consumers for a Micrometer registry. The only class here that needs
-/// `micrometer-core`, which a program that wants it brings itself.
+/// Exports producer and consumer metrics to a Micrometer registry. This is the only class that
+/// needs `micrometer-core`, which the application must add as a dependency.
 ///
-/// Meters read what is counted anyway, when they are asked. They end with their producer or
-/// consumer, which the registry does not keep alive.
+/// ```java
+/// ClientMetrics.of(producer, Tags.of("name", "orders")).bindTo(registry);
+/// ```
+///
+/// The meters read counters that the client maintains anyway. They hold only weak references, so
+/// the registry does not keep a producer or consumer alive. `docs/guides/clients.md` lists them.
 public final class ClientMetrics {
 
     private ClientMetrics() {}
 
-    /// Meters of a producer.
+    /// Returns a binder for a producer's `weir_producer_*` meters.
     ///
-    /// @param tags tell it from others in the same registry
+    /// @param tags distinguish this producer from others in the same registry
     public static MeterBinder of(Producer producer, Tags tags) {
         return registry -> {
             var meters = new MeterFactory<>(registry, producer, tags);
@@ -32,15 +36,15 @@ public final class ClientMetrics {
                     each -> each.stats().deliveredRecords.sum());
             meters.counter(
                     "weir_producer_delivered_bytes",
-                    "Size of their batches, as sent.",
+                    "Total size of the acknowledged batches, as sent.",
                     each -> each.stats().deliveredBytes.sum());
             meters.counter(
                     "weir_producer_failed_records",
-                    "Records that were refused or ran out of time.",
+                    "Records that were rejected or timed out.",
                     each -> each.stats().failedRecords.sum());
             meters.gauge(
                     "weir_producer_used_memory_bytes",
-                    "Buffers of records without an answer.",
+                    "Buffer memory held by records that are not yet acknowledged.",
                     Producer::usedMemoryBytes);
             FunctionTimer.builder(
                             "weir_producer_delivery",
@@ -48,41 +52,42 @@ public final class ClientMetrics {
                             each -> each.stats().deliveredBatches.sum(),
                             each -> each.stats().deliveryNs.sum(),
                             TimeUnit.NANOSECONDS)
-                    .description("From the first record of a batch to its answer.")
+                    .description(
+                            "Time from adding the first record of a batch to its acknowledgement.")
                     .tags(tags)
                     .register(registry);
         };
     }
 
-    /// Meters of a consumer.
+    /// Returns a binder for a consumer's `weir_consumer_*` meters.
     ///
-    /// @param tags tell it from others in the same registry
+    /// @param tags distinguish this consumer from others in the same registry
     public static MeterBinder of(Consumer consumer, Tags tags) {
         return registry -> {
             var meters = new MeterFactory<>(registry, consumer, tags);
             meters.counter(
                     "weir_consumer_read_records",
-                    "Records of the batches that polls returned.",
+                    "Records in the batches returned by polls.",
                     each -> each.stats().readRecords.sum());
             meters.counter(
                     "weir_consumer_read_bytes",
-                    "Size of those batches, as stored.",
+                    "Total stored size of the batches returned by polls.",
                     each -> each.stats().readBytes.sum());
             meters.counter(
                     "weir_consumer_lost_partitions",
-                    "Partitions that went to others because the group took the consumer for dead.",
+                    "Partitions lost because the consumer was removed from its group.",
                     each -> each.stats().lostPartitions.sum());
             meters.counter(
                     "weir_consumer_skipped_batches",
-                    "Damaged batches that were left out, as `skipCorrupt` says. Should stay 0.",
+                    "Corrupt batches skipped because skipCorrupt is enabled. Should stay 0.",
                     Consumer::skippedBatches);
             meters.gauge(
                     "weir_consumer_assigned_partitions",
-                    "Partitions that the consumer reads.",
+                    "Partitions assigned to the consumer.",
                     each -> each.stats().assignedPartitions);
             meters.gauge(
                     "weir_consumer_lag_records",
-                    "Records that it has yet to read, at its last poll.",
+                    "Total lag of the assigned partitions in records, as of the last poll.",
                     each -> each.stats().lagRecords);
         };
     }

@@ -5,10 +5,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/// The nodes of a cluster.
+/// A cluster's id, active controller and registered brokers, as returned by
+/// [Admin#describeCluster()].
 ///
-/// @param controllerId empty while no controller is active
-/// @param metadataOffset what the description is true at
+/// @param controllerId the node id of the active controller, or empty if there is none
+/// @param brokers the registered brokers, including fenced ones
+/// @param metadataOffset the metadata offset that this description reflects
+/// @param featureLevel the cluster's level of the feature `weir.version`
 public record ClusterDescription(
         String clusterId,
         OptionalInt controllerId,
@@ -16,14 +19,18 @@ public record ClusterDescription(
         long metadataOffset,
         int featureLevel) {
 
-    /// One registered node.
+    /// A registered broker.
     ///
-    /// @param address `HOST:PORT` for clients
-    /// @param isFenced whether it is kept from leading, because it is not heard
-    /// @param incarnation 32 hexadecimal digits, new at each start
-    /// @param directoryIds 32 hexadecimal digits each
-    /// @param registration number of its registration
-    /// @param info what it says of itself; empty if it was not asked, or did not answer
+    /// @param address the `HOST:PORT` that clients connect to
+    /// @param rack the broker's rack, or an empty string if it has none
+    /// @param isFenced whether the broker has no heartbeat session with the controller, and so
+    ///   cannot lead partitions
+    /// @param incarnation a random id that changes each time the process starts, as 32 hexadecimal
+    ///   digits
+    /// @param directoryIds the ids of its log directories, as 32 hexadecimal digits each
+    /// @param registration the number of its current registration
+    /// @param info the details that the broker reported, or empty if it was not queried or did not
+    ///   respond
     public record Broker(
             int nodeId,
             String address,
@@ -34,11 +41,13 @@ public record ClusterDescription(
             long registration,
             Optional<NodeInfo> info) {}
 
-    /// What a node says of itself.
+    /// The version and clock status that a node reports.
     ///
-    /// @param version of its program
-    /// @param commit that the program was built from; empty where the build does not say
-    /// @param clockAheadMs how far its clock is ahead of that of the node that was called
-    /// @param clockWarning why it removes nothing for its age now; empty if all is in order
+    /// @param version the Weir version that it runs
+    /// @param commit the Git commit that it was built from, or an empty string if it is unknown
+    /// @param clockAheadMs how far its clock is ahead of that of the node that served the request;
+    ///   negative if it is behind
+    /// @param clockWarning why the node has suspended time-based deletion, or an empty string if it
+    ///   has not
     public record NodeInfo(String version, String commit, long clockAheadMs, String clockWarning) {}
 }

@@ -17,13 +17,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
-/// The cluster that a client talks to: the one whose node answered it first. Judges who answers at
-/// an address, and logs what a person can mend. Shared by all connections of a client.
+/// Verifies that every address that a client connects to belongs to the same cluster: the one whose
+/// node responded first. Logs warnings about mismatches and unreachable nodes.
 ///
-/// An address that the cluster names need not lead to it from here: behind a port forward it is
-/// often that of another cluster on this machine, or of something else.
+/// An advertised address does not always lead to the same cluster from the client's network. Behind
+/// a port forward, it often reaches another local cluster or an unrelated service.
 ///
-/// Any thread.
+/// Thread-safe. Shared by all connections of a client.
 final class ClusterIdVerifier {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterIdVerifier.class);
@@ -43,10 +43,11 @@ final class ClusterIdVerifier {
     private final List<String> bootstrap;
     private final AtomicReference<@Nullable String> clusterId = new AtomicReference<>();
 
-    /// Addresses where this cluster has answered since they were last out of reach.
+    /// The addresses at which this cluster has responded since they were last unreachable.
     private final Set<String> verified = ConcurrentHashMap.newKeySet();
 
-    /// Addresses that a warning was logged about, until the cluster answers there.
+    /// The addresses for which a mismatch has been logged. An address is removed once this cluster
+    /// responds there.
     private final Set<String> foreignAddresses = ConcurrentHashMap.newKeySet();
 
     private final Map<String, String> lastFailures = new ConcurrentHashMap<>();
@@ -60,29 +61,29 @@ final class ClusterIdVerifier {
         this.bootstrap = bootstrap;
     }
 
-    /// `null` until a node has said it.
+    /// Returns the cluster id, or `null` until a node has reported it.
     @Nullable String clusterId() {
         return clusterId.get();
     }
 
-    /// Whether a node of this cluster has answered at an address since that was out of reach.
+    /// Returns whether this cluster has responded at the address since it was last unreachable.
     boolean isVerified(String address) {
         return verified.contains(address);
     }
 
-    /// The same, or it is not known which cluster is meant.
+    /// Returns whether the address is verified, or the cluster id is not known yet.
     boolean isTrusted(String address) {
         return clusterId.get() == null || verified.contains(address);
     }
 
-    /// An address is out of reach: who answers there next has to show anew who it is.
+    /// Marks an unreachable address as unverified, because another process may listen there next.
     void invalidate(String address) {
         verified.remove(address);
     }
 
-    /// Takes what a node says of itself.
+    /// Records the cluster id in a node's response headers or trailers.
     ///
-    /// @return whether it said anything
+    /// @return whether they contained a cluster id
     boolean onResponseMetadata(String address, Metadata metadata) {
         var remoteId = metadata.get(ClusterIdHeader.KEY);
         if (remoteId == null) {
@@ -95,10 +96,12 @@ final class ClusterIdVerifier {
         return true;
     }
 
-    /// Looks how a call ended.
+    /// Checks whether a finished call was served by another cluster or by a service that is not
+    /// Weir.
     ///
-    /// @param hasClusterId whether the node said which cluster it is of
-    /// @return why it is not this cluster that answered; `null` if it is, or nobody did
+    /// @param hasClusterId whether the response contained a cluster id
+    /// @return a description of the mismatch, or `null` if this cluster responded or there was no
+    ///   response
     @Nullable String mismatchReason(
             String address, boolean hasClusterId, Status status, Metadata trailers) {
         var remoteId = trailers.get(ClusterIdHeader.KEY);
@@ -106,7 +109,7 @@ final class ClusterIdVerifier {
         if (remoteId != null) {
             return remoteId.equals(expectedId)
                     ? null
-                    : "%s answers as cluster %s, and this client talks to cluster %s"
+                    : "%s belongs to cluster %s, but this client is connected to cluster %s"
                             .formatted(address, remoteId, expectedId);
         }
         if (hasClusterId
@@ -116,34 +119,35 @@ final class ClusterIdVerifier {
                 || GrpcErrorMapper.linkageError(status.getCause()) != null) {
             return null;
         }
-        return "what answers at %s is no Weir node, or an older one (%s)"
+        return "the server at %s is not a Weir node, or runs an older version (%s)"
                 .formatted(address, describe(status));
     }
 
-    /// Says once that an address leads to somebody else.
+    /// Logs a mismatch, once per address.
     ///
-    /// @param fallbackAddress where calls go instead
+    /// @param fallbackAddress the address that calls are sent to instead
     void warnOfMismatch(String address, String reason, String fallbackAddress) {
         if (clusterId.get() == null || !foreignAddresses.add(address)) {
             return;
         }
         if (bootstrap.contains(address)) {
             LOG.warn(
-                    "{}; nothing is sent there. If the cluster was replaced on purpose, start this"
-                            + " program again",
+                    "{}; no requests are sent to this address. If the cluster was replaced on"
+                            + " purpose, restart this application",
                     reason);
         } else {
             LOG.warn(
-                    "{}; going through {} instead. The cluster names {} as the address of one of"
-                            + " its nodes: set advertised.address there to one that clients can"
-                            + " use, or connect with LeaderRouting.VIA_BOOTSTRAP (--via-bootstrap)",
+                    "{}; sending requests through {} instead. The cluster advertises {} as the"
+                        + " address of one of its nodes: set advertised.address on that node to an"
+                        + " address that clients can reach, or connect with"
+                        + " LeaderRouting.VIA_BOOTSTRAP (--via-bootstrap)",
                     reason,
                     fallbackAddress,
                     address);
         }
     }
 
-    /// Keeps why a call did not reach anybody.
+    /// Records why a call failed to reach an address, for a later warning.
     void onCallFailed(String address, Status status) {
         if (status.getCode() == Status.Code.UNAVAILABLE
                 || status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
@@ -151,13 +155,13 @@ final class ClusterIdVerifier {
         }
     }
 
-    /// No node that is known takes a connection: says so, and again each minute.
+    /// Logs that no known node is reachable, at most once per minute.
     ///
-    /// @param lastAddress address that was tried last; why that failed is logged
+    /// @param lastAddress the address that was tried last, whose failure is logged
     synchronized void onAllUnreachable(List<String> nodes, String lastAddress) {
         var cause = lastFailures.get(lastAddress);
         if (cause == null) {
-            // A call was given up on this side; nothing says that the node is away.
+            // The client abandoned the call, which is no evidence that the node is down.
             return;
         }
         long nowNs = System.nanoTime();
@@ -167,15 +171,15 @@ final class ClusterIdVerifier {
         hasWarned = true;
         isDisconnected = true;
         warnedAtNs = nowNs;
-        LOG.warn("no node can be reached at {}: {}; trying on", String.join(", ", nodes), cause);
+        LOG.warn("Cannot reach any node at {}: {}; retrying", String.join(", ", nodes), cause);
     }
 
-    /// A node takes connections again.
+    /// Records a successful connection, and logs it if it ends a reported outage.
     synchronized void onConnected(String address) {
         lastFailures.remove(address);
         if (isDisconnected) {
             isDisconnected = false;
-            LOG.info("connected again, to {}", address);
+            LOG.info("Reconnected to {}", address);
         }
     }
 

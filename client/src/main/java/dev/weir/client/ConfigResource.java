@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
-/// What a configuration applies to.
+/// The resource whose configuration [Admin] describes or alters: the cluster, a broker, a topic or
+/// a consumer group.
 public sealed interface ConfigResource {
 
-    /// Every node and topic that says nothing else.
+    /// The cluster-wide defaults, which apply wherever a more specific resource sets no value.
     record Cluster() implements ConfigResource {}
 
-    /// One node.
+    /// The broker with this node id.
     record Broker(int nodeId) implements ConfigResource {}
 
-    /// One topic.
+    /// The topic with this name.
     record Topic(String name) implements ConfigResource {}
 
-    /// One consumer group, which need not exist.
+    /// The consumer group with this name, which need not exist.
     record Group(String name) implements ConfigResource {}
 }

@@ -1,10 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
-/// The value of a configuration key, and where it comes from.
+/// The effective value of a configuration key and its source, as returned by
+/// [Admin#describeConfigs].
 ///
-/// @param source `default`, `file`, `cluster`, `broker`, `topic` or `group`
-/// @param isDynamic whether it can be changed while nodes run
+/// @param name the key
+/// @param value the effective value, as text
+/// @param source where the value is set: `default`, `file`, `cluster`, `broker`, `topic` or `group`
+/// @param defaultValue the built-in default, as text
+/// @param description the documentation of the key
+/// @param isDynamic whether the value can be changed without a restart
 /// @param isSensitive whether the key holds a secret; `value` is then always empty, and `source`
 ///   shows whether it is set
 public record ConfigValue(

@@ -7,15 +7,17 @@ import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// How to reach a cluster.
+/// The bootstrap servers, timeouts and routing with which a client connects to a cluster.
+/// Immutable. Start with [#of] and adjust it with the `with...` methods.
 ///
-/// @param bootstrapServers `HOST:PORT` of one node or more; one is enough
-/// @param requestTimeout how long one call may go unanswered before it is given up or, where that
-///   is safe, sent again
-/// @param keepAlive silence on a connection after which it is probed, at least 10 s; sent data that
-///   a host does not take ends its connection much sooner, whatever stands here
-/// @param connectTimeout how long a connection may take to come about
-/// @param routing whether leaders are connected to
+/// @param bootstrapServers the `HOST:PORT` of at least one node; the client discovers the others
+/// @param requestTimeout how long a request may go without a response before it fails or, where
+///   that is safe, is retried
+/// @param keepAlive the idle time after which a connection is probed with a ping; values below 10
+///   seconds act as 10 seconds. Independently of this, a connection is closed much sooner if the
+///   peer does not acknowledge sent data.
+/// @param connectTimeout how long establishing a connection may take
+/// @param routing whether the client connects directly to partition leaders
 public record ConnectionConfig(
         List<String> bootstrapServers,
         Duration requestTimeout,
@@ -23,14 +25,17 @@ public record ConnectionConfig(
         Duration connectTimeout,
         LeaderRouting routing) {
 
-    /// Where a node listens unless told otherwise.
+    /// The default client address of a node on the local machine.
     public static final String DEFAULT_BOOTSTRAP_SERVERS = "127.0.0.1:9400";
 
-    /// Refuses what is no list of addresses.
+    /// Validates the settings.
+    ///
+    /// @throws IllegalArgumentException if there is no bootstrap server, an address is malformed,
+    ///   or a timeout is not positive
     public ConnectionConfig {
         bootstrapServers = List.copyOf(bootstrapServers);
         if (bootstrapServers.isEmpty()) {
-            throw new IllegalArgumentException("no bootstrap address");
+            throw new IllegalArgumentException("at least one bootstrap address is required");
         }
         for (var address : bootstrapServers) {
             try {
@@ -41,13 +46,17 @@ public record ConnectionConfig(
         }
         for (var timeout : List.of(requestTimeout, keepAlive, connectTimeout)) {
             if (timeout.isNegative() || timeout.isZero()) {
-                throw new IllegalArgumentException("timeouts must be positive");
+                throw new IllegalArgumentException(
+                        "requestTimeout, keepAlive and connectTimeout must be positive");
             }
         }
     }
 
-    /// Addresses separated by commas; requests time out after 30 s, silence is probed after 10 s, a
-    /// connection comes about in 500 ms or not at all, leaders are connected to.
+    /// Returns a configuration with the defaults: a request timeout of 30 seconds, a keep-alive
+    /// time of 10 seconds, a connect timeout of 500 ms, and [LeaderRouting#DIRECT].
+    ///
+    /// @param bootstrapServers a comma-separated list of `HOST:PORT` addresses
+    /// @throws IllegalArgumentException if the list is empty or an address is malformed
     public static ConnectionConfig of(String bootstrapServers) {
         var addresses =
                 Pattern.compile(",")
@@ -63,25 +72,25 @@ public record ConnectionConfig(
                 LeaderRouting.DIRECT);
     }
 
-    /// The same with another request timeout.
+    /// Returns a copy with a different request timeout, which must be positive.
     public ConnectionConfig withRequestTimeout(Duration newRequestTimeout) {
         return new ConnectionConfig(
                 bootstrapServers, newRequestTimeout, keepAlive, connectTimeout, routing);
     }
 
-    /// The same, where silent connections are probed after another time.
+    /// Returns a copy with a different keep-alive time, which must be positive.
     public ConnectionConfig withKeepAlive(Duration newKeepAlive) {
         return new ConnectionConfig(
                 bootstrapServers, requestTimeout, newKeepAlive, connectTimeout, routing);
     }
 
-    /// The same with more or less time for connections to come about.
+    /// Returns a copy with a different connect timeout, which must be positive.
     public ConnectionConfig withConnectTimeout(Duration newConnectTimeout) {
         return new ConnectionConfig(
                 bootstrapServers, requestTimeout, keepAlive, newConnectTimeout, routing);
     }
 
-    /// The same with another way to leaders.
+    /// Returns a copy with a different routing of requests to leaders.
     public ConnectionConfig withRouting(LeaderRouting newRouting) {
         return new ConnectionConfig(
                 bootstrapServers, requestTimeout, keepAlive, connectTimeout, newRouting);

@@ -20,22 +20,37 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.LongAdder;
 
-/// Reads a group's share of its topics: every record at least once, in order per partition, each
-/// partition by one member at a time. One thread at a time, but for [#wakeup].
+/// Reads records from topics as a member of a consumer group. Each partition is assigned to one
+/// member at a time, and its records are delivered in order and at least once. Create it with
+/// [WeirClient#consumer(ConsumerConfig)].
 ///
-/// Partitions come and go inside of polls. The place in the group does not depend on them: a
-/// program that is busy with a batch keeps its partitions, and only when others wait for one must
-/// it poll within `rebalanceTimeout`.
+/// ```java
+/// try (var consumer = client.consumer(ConsumerConfig.of("billing", "orders"))) {
+///     while (running) {
+///         for (var record : consumer.poll(Duration.ofSeconds(1))) {
+///             process(record);
+///         }
+///     }
+/// }
+/// ```
+///
+/// Assignment changes take effect during polls, but group membership does not depend on polling. An
+/// application that is busy with a batch keeps its partitions. It must poll within
+/// [ConsumerConfig#rebalanceTimeout] only when one of them is being moved to another member.
+///
+/// Not thread-safe, except for [#wakeup] and [#skippedBatches]. After [#close()], polls and commits
+/// throw [ClientException.Closed].
 public final class Consumer implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Consumer.class);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
 
-    /// For a node to have heard that the consumer leaves.
+    /// How long to wait for the request to leave the group to reach a node.
     private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(1);
 
-    /// How long a run sleeps if nobody has anything for it.
+    /// How long [#run] waits when there are no records or events.
     private static final long IDLE_NS = TimeUnit.HOURS.toNanos(1);
 
     private static final long METRICS_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
@@ -45,17 +60,19 @@ public final class Consumer implements AutoCloseable {
     private final Reader reader;
     private final MembershipManager membership;
 
-    /// What the group lets this consumer read.
+    /// The partitions that the group has assigned to this consumer.
     private final Map<TopicPartition, GroupTopicPartition> assigned = new LinkedHashMap<>();
 
-    /// Those of `assigned` that wait for a seek: the reader does not know them.
+    /// The assigned partitions that need a seek before they can be read. They are not assigned to
+    /// the reader yet.
     private final Set<TopicPartition> withoutPosition = new HashSet<>();
 
     private final AtomicBoolean isWakeupRequested = new AtomicBoolean();
     private final ConsumerStats stats = new ConsumerStats();
     private ProcessingProgress progress;
 
-    /// What the last poll returned; `null` since the program has said itself how far it is.
+    /// The records of the last poll, or `null` once the application has committed or called `seek`
+    /// since.
     private @Nullable PolledRecords lastPolled;
 
     private long commitAtNs;
@@ -81,15 +98,20 @@ public final class Consumer implements AutoCloseable {
         scheduleCommit(System.nanoTime());
     }
 
-    /// The records of the next batch. Whatever earlier polls returned counts as processed: with
-    /// automatic commits it is committed when the interval has passed.
+    /// Returns the records of the next batch, blocking until one is available. With automatic
+    /// commits, the records of all earlier polls are treated as processed and are committed when
+    /// the interval has elapsed.
     ///
-    /// @param timeout how long to wait for one; a second more while the cluster cannot be reached
-    /// @return in offset order, one partition; empty if none came in time
-    /// @throws ClientException `NoOffsetForPartition`; `CorruptBatch` at a batch that is damaged:
-    ///   what was before it is returned first, nothing after it is committed, and the next poll
-    ///   tries it again; `Refused` if the group does not take this consumer, or a partition cannot
-    ///   be read: the next poll tries again
+    /// @param timeout the maximum time to wait; can be exceeded by about a second while the cluster
+    ///   is unreachable
+    /// @return records of one partition in offset order, or an empty list on timeout, [#wakeup] or
+    ///   interruption
+    /// @throws ClientException.NoOffsetForPartition if an assigned partition has no starting
+    ///   position
+    /// @throws ClientException.CorruptBatch at a corrupt batch, after the records before it have
+    ///   been returned. Nothing after it is committed, and the next poll retries it.
+    /// @throws ClientException.Rejected if the group rejects this consumer or a partition cannot be
+    ///   read; the next poll retries
     public List<ConsumerRecord> poll(Duration timeout) {
         long deadlineNs = System.nanoTime() + timeout.toNanos();
         lastPolled = null;
@@ -107,11 +129,14 @@ public final class Consumer implements AutoCloseable {
         }
     }
 
-    /// The next batch as it is stored, CRC checked, not decoded: for programs that read much.
+    /// Returns the next batch in its stored form, with its CRC verified but its records not
+    /// decoded. This avoids the cost of decoding for high-throughput applications. Commits work as
+    /// for [#poll].
     ///
-    /// @param timeout how long to wait for one; a second more while the cluster cannot be reached
-    /// @return empty if none came in time
-    /// @throws ClientException as [#poll]
+    /// @param timeout the maximum time to wait; can be exceeded by about a second while the cluster
+    ///   is unreachable
+    /// @return the batch, or empty on timeout, [#wakeup] or interruption
+    /// @throws ClientException as for [#poll]
     public Optional<FetchedBatch> pollBatch(Duration timeout) {
         return nextBatch(System.nanoTime() + timeout.toNanos()).map(this::takeBatch);
     }
@@ -121,23 +146,24 @@ public final class Consumer implements AutoCloseable {
         return reader.takeBatch(batch);
     }
 
-    /// Has a handler process the records, many partitions at a time, until another thread calls
-    /// [#wakeup] or interrupts this one.
+    /// Passes records to `handler`, processing partitions in parallel, and blocks until another
+    /// thread calls [#wakeup] or interrupts this thread.
     ///
-    /// The handler runs on virtual threads. It gets a batch after the other of each partition, in
-    /// order; what it returned from is committed every `autoCommitInterval`, when a partition goes
-    /// to another member, and at the end. Each partition has at most a few batches waiting.
+    /// The handler runs on virtual threads and receives the batches of each partition one at a
+    /// time, in order. A batch counts as processed when the handler returns. Processed offsets are
+    /// committed every `autoCommitInterval`, when a partition is revoked, and when this method
+    /// ends. At most a few batches are queued per partition.
     ///
-    /// @param concurrency most calls of the handler at a time
-    /// @throws RuntimeException what the handler threw: nothing more is handled then, and the next
-    ///   poll or run begins with the records that it failed at
-    /// @throws ClientException as [#poll] and [#commitSync]
-    /// @throws IllegalStateException if the program is to commit by itself
+    /// @param concurrency the maximum number of concurrent handler calls
+    /// @throws RuntimeException if the handler throws it. Processing stops, and the next poll or
+    ///   run starts with the records that failed.
+    /// @throws ClientException as for [#poll] and [#commitSync()]
+    /// @throws IllegalStateException if automatic commits are disabled
     public void run(RecordHandler handler, int concurrency) {
         requireOpen();
         if (config.autoCommitInterval() == null) {
             throw new IllegalStateException(
-                    "a run commits by itself, so autoCommitInterval is needed");
+                    "run() requires automatic commits; set autoCommitInterval");
         }
         var lanes =
                 new PartitionDispatcher(reader, handler, concurrency, config.rebalanceTimeout());
@@ -157,46 +183,51 @@ public final class Consumer implements AutoCloseable {
         lanes.rethrowFailure();
     }
 
-    /// Ends a run, or a poll that waits for records, or the next one that would. Any thread.
+    /// Makes a blocked poll return an empty result, or makes [#run] return. If neither is in
+    /// progress, it applies to the next one that would block. Thread-safe.
     public void wakeup() {
         isWakeupRequested.set(true);
         reader.wakeup();
     }
 
-    /// Commits what polls have returned so far.
+    /// Commits the offsets of all records that polls have returned so far, and blocks until the
+    /// commit completes.
     ///
-    /// @throws ClientException as [#commitAsync()] fails
+    /// @throws ClientException if the commit fails; see [#commitAsync()]
     public void commitSync() {
         await(commitAsync());
     }
 
-    /// Commits given offsets.
+    /// Commits the given offsets, and blocks until the commit completes.
     ///
-    /// @param offsets of the next record to read
-    /// @throws ClientException as [#commitAsync()] fails
+    /// @param offsets the offset of the next record to read in each partition: the last processed
+    ///   offset plus one
+    /// @throws ClientException if the commit fails; see [#commitAsync(Map)]
     public void commitSync(Map<TopicPartition, Long> offsets) {
         await(commitAsync(offsets));
     }
 
-    /// Commits what polls have returned so far, and does not wait.
+    /// Commits the offsets of all records that polls have returned so far, without blocking.
     ///
-    /// Commits are tried again until the client's request timeout has passed, over broken
-    /// connections too, and never overtake each other. What depends on the answer runs on the
-    /// consumer's thread: it must not block.
+    /// Commits are applied in order, and are retried, across reconnects, until the request timeout
+    /// expires. Callbacks on the returned future can run on an internal thread of the consumer and
+    /// must not block.
     ///
-    /// @return fails with a [ClientException]: `Refused` with `FENCED_MEMBER_EPOCH` or
-    ///   `UNKNOWN_MEMBER` if a partition is another member's by now, `Unreachable` if nobody
-    ///   answered in time
+    /// @return a future that completes when the offsets are committed. It fails with
+    ///   [ClientException.Rejected] (`FENCED_MEMBER_EPOCH` or `UNKNOWN_MEMBER`) if a partition now
+    ///   belongs to another member, or with [ClientException.Unreachable] on timeout.
     public CompletableFuture<Void> commitAsync() {
         requireOpen();
         lastPolled = null;
         return membership.commit(positions(assigned.keySet()));
     }
 
-    /// Commits given offsets, and does not wait.
+    /// Commits the given offsets without blocking.
     ///
-    /// @param offsets of the next record to read
-    /// @return fails as [#commitAsync()]; if one partition is not assigned, nothing is committed
+    /// @param offsets the offset of the next record to read in each partition: the last processed
+    ///   offset plus one
+    /// @return a future as for [#commitAsync()]. If any partition is not assigned to this consumer,
+    ///   nothing is committed and it fails with `FENCED_MEMBER_EPOCH`.
     public CompletableFuture<Void> commitAsync(Map<TopicPartition, Long> offsets) {
         requireOpen();
         lastPolled = null;
@@ -210,12 +241,16 @@ public final class Consumer implements AutoCloseable {
         return membership.commit(groupOffsets);
     }
 
-    /// The partitions that this consumer reads now, the paused ones too.
+    /// Returns an unmodifiable snapshot of the assigned partitions, including paused ones. The
+    /// assignment changes only during polls and [#run].
     public Set<TopicPartition> assignment() {
         return Set.copyOf(assigned.keySet());
     }
 
-    /// Goes on elsewhere in a partition; what the group has committed stays until the next commit.
+    /// Sets the position from which the next poll reads a partition. The committed offset does not
+    /// change until the next commit.
+    ///
+    /// @throws IllegalArgumentException if the partition is not assigned
     public void seek(TopicPartition partition, StartPosition position) {
         var topicId = GroupMemberMessages.topicId(groupPartition(partition));
         lastPolled = null;
@@ -223,31 +258,42 @@ public final class Consumer implements AutoCloseable {
         reader.assign(partition, position, topicId);
     }
 
-    /// Reads nothing of these until [#resume]. They stay this consumer's.
+    /// Stops returning records from these partitions until [#resume]. They remain assigned to this
+    /// consumer.
+    ///
+    /// @throws IllegalArgumentException if a partition is not assigned or has no starting position
     public void pause(Collection<TopicPartition> partitions) {
         partitions.forEach(reader::pause);
     }
 
-    /// Reads on where these were paused.
+    /// Resumes paused partitions at their positions. Has no effect on partitions that are not
+    /// paused.
+    ///
+    /// @throws IllegalArgumentException if a partition is not assigned or has no starting position
     public void resume(Collection<TopicPartition> partitions) {
         partitions.forEach(reader::resume);
     }
 
-    /// Offset of the next record that a poll returns; empty until a node has said what the start
-    /// stands for.
+    /// Returns the offset of the next record that a poll will return, or empty until the starting
+    /// position has been resolved to an offset. Does not block.
+    ///
+    /// @throws IllegalArgumentException if the partition is not assigned
     public OptionalLong position(TopicPartition partition) {
         return withoutPosition.contains(partition)
                 ? OptionalLong.empty()
                 : reader.position(partition);
     }
 
-    /// Records between position and high watermark; empty until both are known.
+    /// Returns the last known high watermark minus the position, or empty until both are known.
+    /// Does not block.
+    ///
+    /// @throws IllegalArgumentException if the partition is not assigned
     public OptionalLong lag(TopicPartition partition) {
         return withoutPosition.contains(partition) ? OptionalLong.empty() : reader.lag(partition);
     }
 
-    /// Damaged batches that were left out because [ConsumerConfig.Builder#skipCorrupt] says so. Any
-    /// thread.
+    /// Returns the number of corrupt batches that were skipped because of
+    /// [ConsumerConfig.Builder#skipCorrupt]. Thread-safe.
     public long skippedBatches() {
         return reader.skippedBatches();
     }
@@ -256,25 +302,27 @@ public final class Consumer implements AutoCloseable {
         return stats;
     }
 
-    /// Waits for up to 30 s for what is still to be committed.
+    /// Closes the consumer as [#close(Duration)] does, waiting up to 30 seconds for pending
+    /// commits.
     @Override
     public void close() {
         close(CLOSE_TIMEOUT);
     }
 
-    /// Stops reading, commits if that is automatic, and leaves the group, so that others have the
-    /// partitions at once. Those of a static member wait for it instead.
+    /// Stops reading, commits if automatic commits are enabled, and leaves the group, so that the
+    /// partitions are reassigned immediately. A static member does not leave, and keeps its
+    /// partitions until its session times out. Idempotent.
     ///
-    /// A loop over the last poll's records that was left early, by an exception or `break`, counts
-    /// as processed up to the record before: the group reads on at the one that it was left at.
+    /// If a loop over the last poll's records ended early, through an exception or `break`, the
+    /// record at which it ended is not committed. The group resumes at that record.
     ///
-    /// @param timeout how long to wait for commits
-    /// @return `false` if one was not answered in time, or refused
+    /// @param timeout how long to wait for pending commits
+    /// @return `false` if a commit was rejected or timed out
     public boolean close(Duration timeout) {
         if (isClosed) {
             return true;
         }
-        notifyListener("onRevoked", assigned.keySet(), listener::onPartitionsRevoked);
+        notifyListener("onPartitionsRevoked", assigned.keySet(), listener::onPartitionsRevoked);
         boolean isAutoCommit = config.autoCommitInterval() != null;
         var last = membership.commit(isAutoCommit ? finalPositions() : Map.of());
         isClosed = true;
@@ -300,7 +348,8 @@ public final class Consumer implements AutoCloseable {
         }
     }
 
-    /// @return empty also if something else than a batch is to be looked at
+    /// Returns the next batch, or empty at the deadline or when other work, such as a commit or an
+    /// assignment change, is due.
     private Optional<FetchedBatch> tryNextBatch(long deadlineNs) {
         if (membership.isChanged()) {
             applyAssignmentChange();
@@ -330,19 +379,19 @@ public final class Consumer implements AutoCloseable {
         stats.assignedPartitions = assigned.size();
     }
 
-    /// Does what the group says.
+    /// Applies the group's pending assignment changes and calls the rebalance listener.
     private void applyAssignmentChange() {
         var change = membership.pollChange();
         if (!change.lost().isEmpty()) {
             var topicPartitions = topicPartitions(change.lost());
             stats.lostPartitions.add(topicPartitions.size());
             topicPartitions.forEach(this::stopPartition);
-            notifyListener("onLost", topicPartitions, listener::onPartitionsLost);
+            notifyListener("onPartitionsLost", topicPartitions, listener::onPartitionsLost);
         }
         if (!change.revoked().isEmpty()) {
             var topicPartitions = topicPartitions(change.revoked());
             progress.drain(topicPartitions);
-            notifyListener("onRevoked", topicPartitions, listener::onPartitionsRevoked);
+            notifyListener("onPartitionsRevoked", topicPartitions, listener::onPartitionsRevoked);
             if (config.autoCommitInterval() != null) {
                 logFailure(membership.commit(positions(topicPartitions)));
             }
@@ -358,7 +407,7 @@ public final class Consumer implements AutoCloseable {
                                             committed,
                                             change.createdAfterSubscription().contains(partition)));
             notifyListener(
-                    "onAssigned",
+                    "onPartitionsAssigned",
                     topicPartitions(change.added().keySet()),
                     listener::onPartitionsAssigned);
         }
@@ -368,8 +417,11 @@ public final class Consumer implements AutoCloseable {
         }
     }
 
-    /// @param isCreatedAfterSubscription than the group: nothing in it was ever there to be left
-    ///   out
+    /// Starts reading a newly assigned partition.
+    ///
+    /// @param isCreatedAfterSubscription whether the partition was created after the group
+    ///   subscribed. Without a committed offset, it is then read from the beginning, because none
+    ///   of its records predates the group.
     private void startPartition(
             GroupTopicPartition partition,
             OptionalLong committed,
@@ -409,15 +461,15 @@ public final class Consumer implements AutoCloseable {
                 commit.exceptionally(
                         failure -> {
                             LOG.warn(
-                                    "group {}: what was read is not committed, and may be read"
-                                            + " again: {}",
+                                    "Automatic offset commit failed for group {}; some records may"
+                                            + " be delivered again: {}",
                                     config.groupId(),
                                     failure.getMessage());
                             return null;
                         });
     }
 
-    /// How far the program is.
+    /// Returns the offsets up to which the application has processed these partitions.
     private Map<GroupTopicPartition, Long> positions(Collection<TopicPartition> partitions) {
         var positions = new LinkedHashMap<GroupTopicPartition, Long>();
         for (var partition : partitions) {
@@ -429,7 +481,8 @@ public final class Consumer implements AutoCloseable {
         return positions;
     }
 
-    /// How far the program got before it closed.
+    /// Returns the offsets to commit on close, excluding the unprocessed records of an interrupted
+    /// loop.
     private Map<GroupTopicPartition, Long> finalPositions() {
         var positions = positions(assigned.keySet());
         var records = lastPolled;
@@ -444,7 +497,7 @@ public final class Consumer implements AutoCloseable {
     private GroupTopicPartition groupPartition(TopicPartition partition) {
         var known = assigned.get(partition);
         if (known == null) {
-            throw new IllegalArgumentException(partition + " is not assigned");
+            throw new IllegalArgumentException(partition + " is not assigned to this consumer");
         }
         return known;
     }
@@ -466,7 +519,7 @@ public final class Consumer implements AutoCloseable {
             call.accept(Set.copyOf(partitions));
         } catch (RuntimeException e) {
             LOG.warn(
-                    "group {}: {} of a rebalance listener threw",
+                    "The rebalance listener of group {} threw an exception in {}",
                     config.groupId(),
                     callbackName,
                     e);
@@ -493,6 +546,25 @@ public final class Consumer implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new ClientException.Unreachable("interrupted", e);
+        }
+    }
+
+    /// The counters and gauges behind a consumer's metrics. The polling thread updates the counters
+    /// for each batch and the gauges once per second. Any thread can read them.
+    static final class ConsumerStats {
+
+        final LongAdder readRecords = new LongAdder();
+        final LongAdder readBytes = new LongAdder();
+        final LongAdder lostPartitions = new LongAdder();
+
+        /// The total lag of all assigned partitions, in records.
+        volatile long lagRecords;
+
+        volatile int assignedPartitions;
+
+        void recordBatch(FetchedBatch fetched) {
+            readRecords.add(fetched.batch().recordCount());
+            readBytes.add(fetched.batch().sizeBytes());
         }
     }
 }

@@ -6,25 +6,28 @@ import org.jspecify.annotations.Nullable;
 import java.time.Duration;
 import java.util.List;
 
-/// How a member of a consumer group reads. Begin with [#of] or [#builder].
+/// The settings of a [Consumer]: its group, subscription, starting position and commit behaviour.
+/// Immutable. Create it with [#of] or [#builder].
 ///
-/// @param groupId its name; members of one name share the partitions
-/// @param topics names of topics to read
-/// @param topicPattern topics to read beside those, also ones to come: a regular expression in
-///   RE2's syntax that a whole name must match; `null`: none
-/// @param autoOffsetReset where to begin in partitions where the group has committed nothing, or
-///   whose committed offset is no longer there; `null`: the poll fails, and the program seeks
-/// @param autoCommitInterval how often polls commit what earlier polls handed out; `null`: the
-///   program commits
-/// @param assignor how it would have the partitions spread
-/// @param rack where it runs, for [Assignor#RACK] and to read from replicas there, as in
-///   [ReaderConfig]; empty: unknown
-/// @param groupInstanceId a name that is the same after a restart, unique in the group: its
-///   partitions wait for it for the session timeout; empty: they go to others at once
-/// @param rebalanceTimeout how long polls may stay away when partitions are to be let go; then the
-///   member loses all it has
-/// @param clientId what people see in the group's description
-/// @param reader how it reads
+/// @param groupId the consumer group, whose members share the partitions; must not be empty
+/// @param topics the names of the subscribed topics
+/// @param topicPattern a regular expression in RE2 syntax that subscribes to all existing and
+///   future topics whose whole name matches, in addition to `topics`; `null` for none
+/// @param autoOffsetReset where to start if the group has no committed offset or the offset is out
+///   of range; must not be an explicit offset. If `null`, the poll fails and the application must
+///   seek.
+/// @param autoCommitInterval how often polls commit the records that earlier polls returned, at
+///   least 1 ms; `null` disables automatic commits
+/// @param assignor the assignment strategy that this member requests
+/// @param rack the consumer's rack, used by [Assignor#RACK] and for fetching from a replica in that
+///   rack (see [ReaderConfig]); empty if unknown
+/// @param groupInstanceId the id of a static member (KIP-345), which must be unique in the group
+///   and stable across restarts. A static member keeps its partitions for the session timeout after
+///   it stops. Empty for a dynamic member, whose partitions are reassigned immediately.
+/// @param rebalanceTimeout how long the member may take to poll and release revoked partitions
+///   before it loses all of its partitions; from 1 ms to `Integer.MAX_VALUE` ms
+/// @param clientId a label that is shown in the group's description; may be empty
+/// @param reader the fetch settings
 public record ConsumerConfig(
         String groupId,
         List<String> topics,
@@ -38,61 +41,75 @@ public record ConsumerConfig(
         String clientId,
         ReaderConfig reader) {
 
-    /// Refuses what cannot be joined with.
+    /// Validates the settings.
+    ///
+    /// @throws IllegalArgumentException if there is neither a topic nor a pattern, or a value is
+    ///   invalid
     public ConsumerConfig {
         topics = List.copyOf(topics);
         reader = rack.isEmpty() ? reader : reader.withRack(rack);
         if (groupId.isEmpty()) {
-            throw new IllegalArgumentException("a consumer needs the name of a group");
+            throw new IllegalArgumentException("groupId must not be empty");
         }
         if (topics.isEmpty() && topicPattern == null) {
-            throw new IllegalArgumentException("group " + groupId + ": no topic and no pattern");
+            throw new IllegalArgumentException(
+                    "the consumer of group "
+                            + groupId
+                            + " needs at least one topic or a topic pattern");
         }
         if (autoOffsetReset instanceof StartPosition.AtOffset) {
             throw new IllegalArgumentException(
-                    "one offset is no start for several partitions; use seek");
+                    "autoOffsetReset cannot be an explicit offset, because it applies to all"
+                            + " partitions; use seek instead");
         }
         if (autoCommitInterval != null && autoCommitInterval.toMillis() < 1) {
-            throw new IllegalArgumentException("autoCommitInterval is below 1 ms");
+            throw new IllegalArgumentException(
+                    "autoCommitInterval must be at least 1 ms, but is " + autoCommitInterval);
         }
         long rebalanceTimeoutMs = rebalanceTimeout.toMillis();
         if (rebalanceTimeoutMs < 1 || rebalanceTimeoutMs > Integer.MAX_VALUE) {
-            throw new IllegalArgumentException("rebalanceTimeout is not in 1 ms..24 days");
+            throw new IllegalArgumentException(
+                    "rebalanceTimeout must be between 1 ms and 24 days, but is "
+                            + rebalanceTimeout);
         }
     }
 
-    /// A consumer of these topics with the defaults of [Builder].
+    /// Returns a configuration that subscribes to these topics, with the defaults of [Builder].
+    ///
+    /// @throws IllegalArgumentException if `groupId` is empty or no topic is given
     public static ConsumerConfig of(String groupId, String... topics) {
         return builder(groupId).topics(topics).build();
     }
 
-    /// A consumer of a group whose topics are still to be named.
+    /// Returns a builder for a member of this group. Set the topics or a topic pattern before
+    /// building.
     public static Builder builder(String groupId) {
         return new Builder(groupId);
     }
 
-    /// The settings of a consumer to be, each at its default.
+    /// Builds a [ConsumerConfig], starting from the default settings. Not thread-safe.
     public static final class Builder {
 
         private final String groupId;
         private List<String> topics = List.of();
         private @Nullable String topicPattern;
 
-        // What was written before the group first read is there to be read; and a partition that is
-        // added later loses nothing between its first record and its discovery.
+        // A new group reads the existing records, and misses none in a partition that is written to
+        // before the group discovers it.
         private @Nullable StartPosition autoOffsetReset = StartPosition.EARLIEST;
 
-        // Bounds what is read twice after a crash, at the cost of one small message.
+        // Limits the redelivery after a crash, at the cost of one small message per interval.
         private @Nullable Duration autoCommitInterval = Duration.ofSeconds(5);
 
-        // What moves costs most: caches, and records read twice.
+        // Moving partitions is the main cost of a rebalance, because it causes cache misses and
+        // redelivery.
         private Assignor assignor = Assignor.STICKY;
 
         private String rack = "";
         private String groupInstanceId = "";
 
-        // Longer than handling one batch takes nearly everywhere. A member that is slower than this
-        // holds up only those who wait for its partitions.
+        // Longer than almost any application needs for one batch. A slower member delays only the
+        // members that wait for its partitions.
         private Duration rebalanceTimeout = Duration.ofSeconds(60);
 
         private String clientId = "";
@@ -103,91 +120,102 @@ public record ConsumerConfig(
             this.groupId = groupId;
         }
 
-        /// Reads topics of these names.
+        /// Sets the topics to subscribe to, replacing any that were set before.
         public Builder topics(String... names) {
             topics = List.of(names);
             return this;
         }
 
-        /// Reads all topics, also ones to come, whose whole name matches a regular expression in
-        /// RE2's syntax.
+        /// Also subscribes to all existing and future topics whose whole name matches a regular
+        /// expression in RE2 syntax.
         public Builder topicPattern(String pattern) {
             topicPattern = pattern;
             return this;
         }
 
-        /// Begins there where the group has committed nothing; at the earliest offset by default,
-        /// so that nothing is missed.
+        /// Sets where to start if the group has no committed offset or the offset is out of range.
+        /// The default is [StartPosition#EARLIEST], so that no record is missed; Kafka's default is
+        /// `latest`.
+        ///
+        /// @param position any position except an explicit offset
         public Builder autoOffsetReset(StartPosition position) {
             autoOffsetReset = position;
             return this;
         }
 
-        /// Has polls fail where the group has committed nothing, until the program seeks.
+        /// Makes polls fail, until the application seeks, if the group has no committed offset or
+        /// the offset is out of range. This is like Kafka's `auto.offset.reset=none`.
         public Builder noAutoOffsetReset() {
             autoOffsetReset = null;
             return this;
         }
 
-        /// Commits so often; every 5 s by default: so much is read again after a crash.
+        /// Sets the interval of automatic commits, which limits how much is redelivered after a
+        /// crash. The default is 5 seconds and the minimum is 1 ms.
         public Builder autoCommitInterval(Duration interval) {
             autoCommitInterval = interval;
             return this;
         }
 
-        /// Leaves committing to the program.
+        /// Disables automatic commits. The application must call [Consumer#commitSync()] or
+        /// [Consumer#commitAsync()], and cannot use [Consumer#run].
         public Builder manualCommit() {
             autoCommitInterval = null;
             return this;
         }
 
-        /// Asks for another way to spread partitions; [Assignor#STICKY] by default, which moves the
-        /// fewest.
+        /// Sets the assignment strategy that this member requests. The default is
+        /// [Assignor#STICKY], which moves the fewest partitions.
         public Builder assignor(Assignor preferred) {
             assignor = preferred;
             return this;
         }
 
-        /// Says where the program runs.
+        /// Sets the consumer's rack, for [Assignor#RACK] and for fetching from a replica in the
+        /// same rack (KIP-392). It overrides the rack in the [ReaderConfig]. There is none by
+        /// default.
         public Builder rack(String name) {
             rack = name;
             return this;
         }
 
-        /// Makes it a static member: after a restart it finds its partitions as they were.
+        /// Makes the consumer a static member (KIP-345), which keeps its partitions if it restarts
+        /// within the session timeout. The id must be unique in the group.
         public Builder groupInstanceId(String name) {
             groupInstanceId = name;
             return this;
         }
 
-        /// Lets polls stay away for so long while others wait for partitions; 60 s by default.
+        /// Sets how long the consumer may take to poll and release revoked partitions before it
+        /// loses all of its partitions. The default is 60 seconds.
         public Builder rebalanceTimeout(Duration timeout) {
             rebalanceTimeout = timeout;
             return this;
         }
 
-        /// Names the program for people.
+        /// Sets a label that is shown in the group's description. The default is empty.
         public Builder clientId(String name) {
             clientId = name;
             return this;
         }
 
-        /// Reads with other bounds.
+        /// Sets the fetch settings. The default is [ReaderConfig#DEFAULT].
         public Builder reader(ReaderConfig config) {
             reader = config;
             return this;
         }
 
-        /// Goes past batches that are damaged, and counts them: the group never gets their records.
-        /// By default reading stops there.
+        /// Skips corrupt batches and counts them in [Consumer#skippedBatches]. The group never
+        /// receives their records. By default, polls fail at a corrupt batch.
         public Builder skipCorrupt() {
             skipCorrupt = true;
             return this;
         }
 
-        /// The settings.
+        /// Returns the configuration.
         ///
-        /// @throws IllegalArgumentException if they contradict each other
+        /// @throws IllegalArgumentException if there is neither a topic nor a pattern, or a value
+        ///   is invalid
         public ConsumerConfig build() {
             return new ConsumerConfig(
                     groupId,

@@ -3,18 +3,24 @@ package dev.weir.client;
 
 import java.util.Set;
 
-/// Is told which partitions a consumer reads. Runs inside of polls, and of [Consumer#close], on
-/// their thread; what it throws is logged.
+/// Receives callbacks when partitions are assigned to or taken from a [Consumer].
+///
+/// The callbacks run on the application's thread, inside polls, [Consumer#run] and
+/// [Consumer#close()]. Each receives only the partitions that changed, as a non-empty, unmodifiable
+/// set. A `RuntimeException` from a callback is logged and otherwise ignored.
 public interface ConsumerRebalanceListener {
 
-    /// These are read from now on: from where the group goes on, or from where a seek in here says.
+    /// Called after partitions have been assigned and before any of their records are returned.
+    /// Reading starts at the committed offsets, unless the callback calls [Consumer#seek].
     default void onPartitionsAssigned(Set<TopicPartition> partitions) {}
 
-    /// These go to other members once this returns: the last moment to commit what was read of
-    /// them. With automatic commits that follows by itself.
+    /// Called before partitions are released to other members, and on close. This is the last
+    /// opportunity to commit their offsets. With automatic commits, the consumer commits them after
+    /// the callback returns.
     default void onPartitionsRevoked(Set<TopicPartition> partitions) {}
 
-    /// Others may have read these for a while: the group took this member for dead. Nothing can be
-    /// committed for them any more.
+    /// Called when the consumer has lost partitions because it was removed from the group, for
+    /// example after a timeout. Other members may already be reading them, and their offsets can no
+    /// longer be committed.
     default void onPartitionsLost(Set<TopicPartition> partitions) {}
 }

@@ -3,13 +3,13 @@ package dev.weir.client;
 
 import dev.weir.record.Record;
 
-/// A record and where it came from.
+/// A record returned by a [Consumer] or [Reader], with the partition that it was read from.
 ///
-/// @param partition where it is stored
-/// @param leaderEpoch epoch of the leader that appended it
-/// @param record offset, timestamp, key, value and headers
+/// @param leaderEpoch the epoch of the leader that appended the record
+/// @param record the offset, timestamp, key, value and headers
 public record ConsumerRecord(TopicPartition partition, int leaderEpoch, Record record) {
 
+    /// Returns the record's offset in its partition.
     public long offset() {
         return record.offset();
     }

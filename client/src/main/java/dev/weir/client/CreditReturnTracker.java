@@ -4,14 +4,17 @@ package dev.weir.client;
 import java.util.ArrayDeque;
 import java.util.Queue;
 
-/// Which requests of a stream its node has taken, where it answers none of them: it gives their
-/// bytes back as credit, which comes to the same in sum. A stream that is cancelled before drops
-/// what is still on its way.
+/// Tracks which requests a broker has received on a produce stream that gets no responses
+/// (`acks=0`). The broker returns flow-control credit for each byte that it has consumed, so the
+/// total returned credit shows which requests have arrived.
 ///
-/// The stream's credit bounds what waits here. Any thread.
+/// This matters because cancelling a stream discards the requests that are still in transit. The
+/// stream's credit limits the number of pending requests. Thread-safe.
 final class CreditReturnTracker {
 
-    /// @param endBytes sum of the stream's requests up to this one
+    /// A request whose credit has not been returned yet.
+    ///
+    /// @param endBytes the total size of the stream's requests up to and including this one
     private record PendingRequest(long endBytes, Runnable onReceived) {}
 
     private final Queue<PendingRequest> pending = new ArrayDeque<>();
@@ -19,9 +22,10 @@ final class CreditReturnTracker {
     private long returnedBytes;
     private boolean isClosed;
 
-    /// A request goes out.
+    /// Records a sent request.
     ///
-    /// @param onReceived run once, when the node has it or the stream is over
+    /// @param onReceived runs once, when the broker has received the request or the stream has
+    ///   ended
     void onSent(int sizeBytes, Runnable onReceived) {
         synchronized (this) {
             if (!isClosed) {
@@ -33,7 +37,7 @@ final class CreditReturnTracker {
         onReceived.run();
     }
 
-    /// The node gave credit back.
+    /// Records returned credit and completes the requests that it covers.
     void onCreditReturned(long creditBytes) {
         var done = new ArrayDeque<PendingRequest>();
         synchronized (this) {
@@ -47,7 +51,7 @@ final class CreditReturnTracker {
         done.forEach(request -> request.onReceived.run());
     }
 
-    /// The stream is over: nothing more is heard of what was sent.
+    /// Completes all pending requests, because the stream has ended.
     void close() {
         synchronized (this) {
             isClosed = true;

@@ -3,10 +3,10 @@ package dev.weir.client;
 
 import org.jspecify.annotations.Nullable;
 
-/// What became of a deletion of records in one partition.
+/// The result of [Admin#deleteRecords] for one partition.
 ///
-/// @param logStartOffset the first offset that is left; 0 if nothing was deleted
-/// @param failure why nothing was deleted; null if all is done
+/// @param logStartOffset the first remaining offset, or 0 if the deletion failed
+/// @param failure the reason why the deletion failed, or `null` if it succeeded
 public record DeletedRecords(
         TopicPartition partition,
         long logStartOffset,

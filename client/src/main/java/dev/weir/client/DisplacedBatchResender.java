@@ -10,11 +10,12 @@ import org.slf4j.LoggerFactory;
 
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// The records of a batch whose partition is gone with its topic: another one has the name now, and
-/// they go to its partitions. None of them was ever stored, so none can be there twice.
+/// Resends the records of a producer batch whose partition no longer exists, because the topic was
+/// deleted and recreated with fewer partitions. The records are partitioned again for the new
+/// topic. None of them was stored, so no duplicates can result.
 ///
-/// Records of one key stay in their order. Those that were sent after the producer heard of the new
-/// topic may come before them.
+/// Records with the same key keep their order, but records sent after the producer discovered the
+/// new topic may precede them.
 final class DisplacedBatchResender {
 
     private static final Logger LOG = LoggerFactory.getLogger(DisplacedBatchResender.class);
@@ -23,24 +24,25 @@ final class DisplacedBatchResender {
     private final AtomicInteger incompleteCount;
     private final Runnable onAllCompleted;
 
-    /// Where they go.
+    /// Appends a record to the producer's batches for the new topic.
     interface RecordAppender {
 
-        /// @return `false` if the record is not taken
+        /// Appends the record, or returns `false` if it cannot be accepted.
         boolean tryAppend(ProducerRecord record, long timestampMs, SendCallback callback);
     }
 
-    /// @param onAllCompleted run when every record's sender was told: a flush waits for that
+    /// Creates a resender for one batch.
+    ///
+    /// @param onAllCompleted runs after the callbacks of all records have run; a flush waits for it
     DisplacedBatchResender(ProducerBatch<SendCallback> batch, Runnable onAllCompleted) {
         this.batch = batch;
         this.incompleteCount = new AtomicInteger(batch.recordCount());
         this.onAllCompleted = onAllCompleted;
     }
 
-    /// Sends them again.
+    /// Resends the records, or fails them with `cause` if that is not possible.
     ///
-    /// @param canRepartition whether they may go to any partition; else their senders hear the
-    ///   cause
+    /// @param canRepartition whether the records may be sent to any partition
     void resend(
             String topic, boolean canRepartition, ClientException cause, RecordAppender appender) {
         int index = 0;
@@ -59,7 +61,8 @@ final class DisplacedBatchResender {
                     resend(resent, record.timestampMs(), batch.callback(index), cause, appender);
                 }
             } catch (RecordFormatException e) {
-                throw new IllegalStateException("a batch of this producer cannot be read", e);
+                throw new IllegalStateException(
+                        "failed to decode a batch that this producer encoded", e);
             }
         }
         for (; index < batch.recordCount(); index++) {
@@ -92,7 +95,7 @@ final class DisplacedBatchResender {
         try {
             callback.onCompletion(receipt, failure);
         } catch (RuntimeException e) {
-            LOG.warn("a send callback threw", e);
+            LOG.warn("A send callback threw an exception", e);
         }
         if (incompleteCount.decrementAndGet() == 0) {
             onAllCompleted.run();

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
-/// How safe an acknowledged record is.
+/// The level of durability that a record had reached when it was acknowledged.
 public enum Durability {
-    /// Appended by the leader; nothing more is known.
+    /// The leader has appended the record. It may not be replicated or flushed.
     LEADER,
-    /// In the page cache of every in-sync replica.
+    /// Every in-sync replica has the record, at least in its page cache.
     REPLICATED,
-    /// On stable storage of every in-sync replica.
+    /// Every in-sync replica has flushed the record to stable storage.
     FSYNC
 }

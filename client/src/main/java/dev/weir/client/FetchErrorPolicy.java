@@ -3,13 +3,14 @@ package dev.weir.client;
 
 import org.jspecify.annotations.Nullable;
 
-/// What a reader does with a partition that a node refuses to serve.
+/// Determines how a reader handles a non-retriable fetch error for a partition.
 ///
-/// @param keepsAssignment whether it stays assigned and is tried again, because a group decides
-///   what is read
-/// @param resetPosition where to go on if the offset is out of range; `null`: the program is told
+/// @param keepsAssignment whether the partition stays assigned and is retried, because a consumer
+///   group controls the assignment
+/// @param resetPosition where to resume if the offset is out of range, or `null` to report the
+///   error to the application
 record FetchErrorPolicy(boolean keepsAssignment, @Nullable StartPosition resetPosition) {
 
-    /// The program named the partition, and hears that it cannot be read.
+    /// The policy for manually assigned partitions: unassign the partition and report the error.
     static final FetchErrorPolicy UNASSIGN = new FetchErrorPolicy(false, null);
 }

@@ -21,18 +21,21 @@ import org.jspecify.annotations.Nullable;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// One fetch stream to one node. Methods are the reader's; what the node says is posted from the
-/// connection's event loop. What waits in the queue is bounded by the credit granted.
+/// A bidirectional gRPC fetch stream from a reader to one broker. It sends subscriptions and
+/// flow-control credit, and puts the responses into the reader's event queue.
+///
+/// The gRPC callbacks run on the connection's event loop. Other methods are for the reader's
+/// thread, unless they are marked as thread-safe. The granted credit limits the queued data.
 final class FetchStreamCall implements ClientResponseObserver<FetchRequest, FetchResponse> {
 
-    /// What a node said, or another thread.
+    /// An event for the reader's thread.
     sealed interface Event {
 
         record Received(FetchStreamCall call, FetchResponse response) implements Event {}
 
         record Ended(FetchStreamCall call, ClientException failure) implements Event {}
 
-        /// Somebody wants the reader's attention.
+        /// A request from another thread to wake the reader.
         record Wakeup() implements Event {}
     }
 
@@ -45,10 +48,10 @@ final class FetchStreamCall implements ClientResponseObserver<FetchRequest, Fetc
     private final FetchCreditTracker grants;
     private @Nullable ClientCallStreamObserver<FetchRequest> requests;
 
-    /// Nothing is sent any more: there is nobody to take it, and perhaps no connection either.
+    /// Whether the stream has ended, after which nothing more is sent.
     private volatile boolean isEnded;
 
-    /// When the node said something last, or was last asked whether it is there.
+    /// The time of the last response or of the end of the last liveness probe.
     private volatile long lastReceivedNs = System.nanoTime();
 
     private final AtomicBoolean isProbeInFlight = new AtomicBoolean();
@@ -70,17 +73,17 @@ final class FetchStreamCall implements ClientResponseObserver<FetchRequest, Fetc
         return node;
     }
 
-    /// Any thread.
+    /// Returns the `System.nanoTime()` of the last response or probe. Thread-safe.
     long lastReceivedNs() {
         return lastReceivedNs;
     }
 
-    /// @return whether none was open
+    /// Marks a liveness probe as started, or returns false if one is already in flight.
     boolean tryBeginProbe() {
         return isProbeInFlight.compareAndSet(false, true);
     }
 
-    /// Any thread: the node answered, or did not; the next question has time.
+    /// Marks the probe as finished, successfully or not, and restarts the idle timer. Thread-safe.
     void endProbe() {
         lastReceivedNs = System.nanoTime();
         isProbeInFlight.set(false);
@@ -97,7 +100,8 @@ final class FetchStreamCall implements ClientResponseObserver<FetchRequest, Fetc
                         .build());
     }
 
-    /// Says that pushed bytes were taken, so that as many may follow.
+    /// Records that fetched bytes were consumed, and grants the broker new credit when enough have
+    /// accumulated.
     void onConsumed(long bytes) {
         long granted = grants.onConsumed(bytes);
         if (granted > 0) {
@@ -142,6 +146,7 @@ final class FetchStreamCall implements ClientResponseObserver<FetchRequest, Fetc
                 new Event.Ended(
                         this,
                         new ClientException.Unreachable(
-                                node + " ended the stream", new IllegalStateException("ended"))));
+                                node + " closed the fetch stream",
+                                new IllegalStateException("ended"))));
     }
 }

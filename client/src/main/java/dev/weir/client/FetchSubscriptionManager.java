@@ -25,8 +25,11 @@ import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// What a reader was assigned, and from which node each partition comes: subscribes where the
-/// leader is, again after a break, and elsewhere when another node serves better. The reader's own.
+/// Maintains a fetch subscription for each partition that is assigned to a reader. It subscribes at
+/// the partition's leader, resubscribes after errors and leader changes, and switches to a
+/// preferred read replica when redirected.
+///
+/// Not thread-safe. Used only by the reader's thread.
 final class FetchSubscriptionManager {
 
     private static final Logger LOG = LoggerFactory.getLogger(FetchSubscriptionManager.class);
@@ -48,10 +51,10 @@ final class FetchSubscriptionManager {
     private final TopicAssignments topicAssignments = new TopicAssignments();
     private int lastId;
 
-    /// Whether partitions came in since the last look.
+    /// Whether partitions were added during the current [#runDueTasks].
     private boolean hasNewPartitions;
 
-    /// @param events where to put what nodes say
+    /// Creates a manager whose fetch streams put their responses into `events`.
     FetchSubscriptionManager(
             ReaderConfig config,
             FetchErrorPolicy errorPolicy,
@@ -69,14 +72,16 @@ final class FetchSubscriptionManager {
                 nodes.addReachableListener(() -> hasReachabilityChanged.set(true));
     }
 
-    /// Takes a partition in, or moves it. One that is moved keeps the leader epoch that was seen,
-    /// so that a leader from before does not answer for it.
+    /// Assigns a partition, or moves its position if it is already assigned. A move keeps the last
+    /// seen leader epoch, so that a former leader cannot serve the partition.
     void assign(TopicPartition partition, StartPosition start) {
         var previous = assignments.get(partition);
         assign(partition, start, previous == null ? ByteString.EMPTY : previous.topicId());
     }
 
-    /// @param topicId of the very topic that is meant; empty: whichever has the name now
+    /// Assigns a partition of a specific topic.
+    ///
+    /// @param topicId the topic's id, or empty for whichever topic currently has the name
     void assign(TopicPartition partition, StartPosition start, ByteString topicId) {
         var previous = assignments.get(partition);
         remove(partition);
@@ -84,9 +89,9 @@ final class FetchSubscriptionManager {
                 partition, new PartitionFetchState(partition, start, topicId, previous, rack));
     }
 
-    /// Takes all partitions of a topic in, and from now on those that it gets.
+    /// Assigns all current and future partitions of a topic.
     ///
-    /// @param start in those that it has
+    /// @param start the position in the current partitions; later ones are read from the beginning
     void assignAll(TopicPartitions topic, StartPosition start) {
         removeAll(topic.getTopic());
         topicAssignments.add(topic);
@@ -99,12 +104,12 @@ final class FetchSubscriptionManager {
         topicAssignments.remove(topic).forEach(this::remove);
     }
 
-    /// Somebody says how many partitions a topic has.
+    /// Updates the assignment from a report of a topic's id and partition count.
     void onPartitionCount(TopicPartitions topic) {
         var change = topicAssignments.update(topic);
         if (!change.removed().isEmpty()) {
             LOG.info(
-                    "{} was deleted and made again: reading begins with the new one",
+                    "Topic {} was deleted and recreated; reading the new topic from the beginning",
                     topic.getTopic());
         }
         change.removed().forEach(this::remove);
@@ -127,15 +132,15 @@ final class FetchSubscriptionManager {
         return assignments.get(partition);
     }
 
-    /// `null` if nobody waits for what such a subscription brings.
+    /// Returns the partition of a subscription, or `null` if the subscription is obsolete.
     @Nullable PartitionFetchState find(int subscriptionId) {
         return byId.get(subscriptionId);
     }
 
-    /// Does what is due.
+    /// Runs the liveness checks and the subscription attempts that are due.
     ///
-    /// @return when to do so again
-    /// @throws ClientException `Refused` if a partition cannot be read on
+    /// @return the `System.nanoTime()` at which to call this method again
+    /// @throws ClientException.Rejected if a partition can no longer be read
     long runDueTasks(long nowNs) {
         if (hasReachabilityChanged.getAndSet(false)) {
             resubscribeForwarded();
@@ -147,7 +152,8 @@ final class FetchSubscriptionManager {
         hasNewPartitions = false;
         for (var assignment : List.copyOf(assignments.values())) {
             if (assignments.get(assignment.partition) != assignment) {
-                // Gone with its topic, as one before it has found out.
+                // An earlier iteration found that the topic was deleted, and removed this
+                // partition.
                 continue;
             }
             if (assignment.stream() != null && assignment.replica.shouldRequest(nowNs)) {
@@ -163,45 +169,48 @@ final class FetchSubscriptionManager {
         return hasNewPartitions ? nowNs : nextNs;
     }
 
-    /// The leader has ended a subscription, because a replica is nearer.
+    /// Switches to the read replica that the leader has redirected the subscription to.
     void switchToReplica(PartitionFetchState assignment, PreferredReadReplica replica) {
         assignment.replica.setPreferred(replica);
         resubscribeNow(assignment);
     }
 
-    /// Who serves has fallen silent, and the leader is somebody else.
+    /// Resubscribes a partition whose serving node is unresponsive and is not its leader.
     private void leaveStaleNode(PartitionFetchState assignment) {
         assignment.replica.clear(System.nanoTime());
         resubscribeNow(assignment);
     }
 
-    /// A subscription is given up for a better one, or for none.
+    /// Cancels a partition's subscription. If it is still assigned, it is resubscribed without
+    /// delay.
     void resubscribeNow(PartitionFetchState assignment) {
         byId.remove(assignment.subscriptionId());
         assignment.resubscribeNow();
     }
 
-    /// What is kept of all partitions that are paused, in bytes.
+    /// Returns the total bytes buffered for paused partitions.
     long bufferedBytes() {
         return assignments.values().stream().mapToLong(PartitionFetchState::bufferedBytes).sum();
     }
 
-    /// Enough was kept of a paused partition. What is on its way still finds it.
+    /// Cancels the subscription of a paused partition that has buffered enough. Responses that are
+    /// in flight are still accepted.
     void suspend(PartitionFetchState assignment) {
         if (assignment.stream() != null) {
             assignment.resubscribeNow();
         }
     }
 
-    /// A subscription is over; another one follows after a while.
+    /// Drops an ended subscription and schedules a new one after a backoff.
     void scheduleRetry(PartitionFetchState assignment) {
         byId.remove(assignment.subscriptionId());
         assignment.scheduleRetry();
     }
 
-    /// Nodes refuse to serve a partition.
+    /// Handles a fetch error for one partition by retrying, resetting its position or reporting the
+    /// error.
     ///
-    /// @throws ClientException the failure, if the program is to hear of it
+    /// @throws ClientException if the error must be reported to the application
     void onFetchError(PartitionFetchState assignment, ClientException failure) {
         nodes.pendingAttempts().onFailure(assignment, failure);
         boolean isFromLeader = assignment.replica.address().isEmpty();
@@ -217,7 +226,7 @@ final class FetchSubscriptionManager {
         var resetPosition = errorPolicy.resetPosition();
         if (resetPosition != null && failure.reason().equals("OFFSET_OUT_OF_RANGE")) {
             LOG.warn(
-                    "{}: {}; going on at {}",
+                    "Cannot fetch from {}: {}; resetting the position to {}",
                     assignment.partition,
                     failure.getMessage(),
                     resetPosition);
@@ -231,12 +240,12 @@ final class FetchSubscriptionManager {
             }
             throw failure;
         } else if (!isUnknown) {
-            // Of a topic that is new or gone the group says more soon.
+            // An unknown topic is not reported, because the group will soon update the assignment.
             throw failure;
         }
     }
 
-    /// A node's stream is over.
+    /// Handles the end of a node's fetch stream by scheduling retries for its partitions.
     void onStreamEnded(FetchStreamCall stream, ClientException failure) {
         if (failure instanceof ClientException.Unreachable) {
             nodes.markUnreachable(stream.node());
@@ -261,7 +270,8 @@ final class FetchSubscriptionManager {
         byId.clear();
     }
 
-    /// A node can be reached again: what went around it subscribes anew, there if it leads.
+    /// Resubscribes the partitions that are being forwarded through another node, because their
+    /// leader may be reachable again.
     private void resubscribeForwarded() {
         for (var assignment : assignments.values()) {
             if (assignment.hasForwardedSubscription()) {
@@ -270,7 +280,9 @@ final class FetchSubscriptionManager {
         }
     }
 
-    /// @param topics what was asked for in this turn; empty: in vain
+    /// Subscribes to a partition at its preferred read replica or its leader.
+    ///
+    /// @param topics the topic lookups made in this pass; an empty value is a failed lookup
     private void subscribe(
             PartitionFetchState assignment, Map<String, Optional<DescribeTopicResponse>> topics) {
         var preferredReplica = assignment.replica.address();
@@ -308,7 +320,7 @@ final class FetchSubscriptionManager {
         subscribeAt(node, assignment, !node.equals(leader));
     }
 
-    /// @return empty: it was asked for in vain in this turn
+    /// Looks up a topic at most once per pass. Returns empty if its lookup has already failed.
     private Optional<DescribeTopicResponse> describeCached(
             String name, Map<String, Optional<DescribeTopicResponse>> topics) {
         var known = topics.get(name);
@@ -331,14 +343,15 @@ final class FetchSubscriptionManager {
                                 .build());
     }
 
-    /// Whether a description is of the topic that is read.
+    /// Returns whether the description is of the topic being read, and not of another with the same
+    /// name.
     private static boolean isSameTopic(
             DescribeTopicResponse response, PartitionFetchState assignment) {
         return assignment.observeTopic(response.getTopic().getId(), response.getMetadataOffset());
     }
 
-    /// Another topic has the name. Its offsets mean other records, so it is not read on where the
-    /// one before stood.
+    /// Handles a topic that was recreated under the same name. The old position is not reused,
+    /// because its offsets refer to different records.
     private void onTopicRecreated(PartitionFetchState assignment, DescribeTopicResponse response) {
         boolean isCurrent = assignments.get(assignment.partition) == assignment;
         boolean isStaleMetadata = assignment.isStaleMetadata(response.getMetadataOffset());
@@ -346,7 +359,7 @@ final class FetchSubscriptionManager {
             return;
         }
         scheduleRetry(assignment);
-        // A node that is behind will know soon; a group says soon what is to be read.
+        // Stale metadata will soon catch up, and a consumer group will soon update the assignment.
         if (!isStaleMetadata && !errorPolicy.keepsAssignment()) {
             remove(assignment.partition);
             throw GrpcErrorMapper.deletedTopic(assignment.partition.topic(), true);

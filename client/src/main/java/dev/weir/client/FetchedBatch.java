@@ -3,10 +3,10 @@ package dev.weir.client;
 
 import dev.weir.record.RecordBatch;
 
-/// A whole batch and where it came from: its CRC is right, its records are not decoded yet.
+/// A record batch as fetched from a partition. Its CRC has been verified, but its records have not
+/// been decoded.
 ///
-/// @param partition where it is stored
-/// @param fromOffset first offset wanted, inclusive; records of the batch below it are to be
-///   skipped
-/// @param batch the bytes; control batches are left out by the reader
+/// @param fromOffset the first requested offset, inclusive; the caller must skip the batch's
+///   records below it
+/// @param batch the encoded batch; never a control batch
 public record FetchedBatch(TopicPartition partition, long fromOffset, RecordBatch batch) {}

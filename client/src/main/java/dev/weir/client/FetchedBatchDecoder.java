@@ -13,16 +13,19 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.LongAdder;
 
-/// Makes records of fetched batches, and decides what becomes of damaged ones. Any thread.
+/// Decodes fetched batches into [ConsumerRecord]s, and skips or reports corrupt batches according
+/// to the reader's configuration. Thread-safe.
 final class FetchedBatchDecoder {
 
     private static final Logger LOG = LoggerFactory.getLogger(FetchedBatchDecoder.class);
 
-    /// What a program gets of a batch.
+    /// The result of decoding a batch.
     ///
-    /// @param records from the wanted offset on, up to the damage if there is any
-    /// @param nextOffset where reading goes on
-    /// @param corruption why it cannot go on there; `null`: it can
+    /// @param records the records from the requested offset up to the end of the batch or the
+    ///   corruption
+    /// @param nextOffset the offset at which reading continues
+    /// @param corruption the corruption that blocks reading at `nextOffset`, or `null` if there is
+    ///   none
     record DecodeResult(
             List<ConsumerRecord> records,
             long nextOffset,
@@ -63,14 +66,15 @@ final class FetchedBatchDecoder {
         return new DecodeResult(records, batch.nextOffset(), null);
     }
 
-    /// Whether the program does without a damaged batch. Counts it then.
+    /// Counts and logs a corrupt batch and returns true, if skipping is enabled and the next offset
+    /// is known.
     boolean trySkip(ClientException.CorruptBatch corruption) {
         if (!config.skipCorrupt() || corruption.nextOffset().isEmpty()) {
             return false;
         }
         skippedBatches.increment();
         LOG.warn(
-                "{}: the damaged batch at offset {} is left out, reading goes on at {}: {}",
+                "{}: skipping the corrupt batch at offset {} and resuming at offset {}: {}",
                 corruption.partition(),
                 corruption.offset(),
                 corruption.nextOffset().getAsLong(),
@@ -78,7 +82,7 @@ final class FetchedBatchDecoder {
         return true;
     }
 
-    /// Damaged batches that were left out.
+    /// Returns the number of corrupt batches that were skipped.
     long skippedBatches() {
         return skippedBatches.sum();
     }

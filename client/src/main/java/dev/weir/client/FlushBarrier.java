@@ -3,27 +3,26 @@ package dev.weir.client;
 
 import java.util.TreeMap;
 
-/// Counts unfinished batches by the flush they were begun before. Any thread.
+/// Lets a producer's `flush` wait for the batches that were started before it, but not for later
+/// ones. Each flush starts a new epoch, and incomplete batches are counted per epoch. Thread-safe.
 final class FlushBarrier {
 
     private final TreeMap<Long, Integer> incompleteByEpoch = new TreeMap<>();
     private long epoch;
     private volatile int waiters;
 
-    /// Whether someone waits for batches to finish.
+    /// Returns whether any thread is waiting in a flush.
     boolean isFlushing() {
         return waiters > 0;
     }
 
-    /// A batch begins.
-    ///
-    /// @return its epoch
+    /// Registers a new batch and returns its epoch.
     synchronized long onBatchStarted() {
         incompleteByEpoch.merge(epoch, 1, Integer::sum);
         return epoch;
     }
 
-    /// A batch of an epoch is finished.
+    /// Records the completion of a batch with the epoch that [#onBatchStarted] returned.
     synchronized void onBatchCompleted(long batchEpoch) {
         incompleteByEpoch.computeIfPresent(
                 batchEpoch, (ignored, count) -> count == 1 ? null : count - 1);
@@ -32,12 +31,11 @@ final class FlushBarrier {
         }
     }
 
-    /// Waits for every batch begun before this call.
+    /// Blocks until all batches started before this call have completed.
     ///
-    /// @param deadlineNs monotonic time
-    /// @param wake called once the wait has begun
-    /// @return `false` if the deadline came first, or the thread was interrupted, which its flag
-    ///   tells
+    /// @param deadlineNs a `System.nanoTime()` value
+    /// @param wake runs once the flush is registered, before blocking
+    /// @return `false` on timeout or interruption; the interrupt flag is preserved
     boolean await(long deadlineNs, Runnable wake) {
         long flushEpoch;
         synchronized (this) {

@@ -4,17 +4,18 @@ package dev.weir.client;
 import java.util.List;
 import java.util.OptionalLong;
 
-/// One consumer group: who is in it, and how far it got.
+/// A consumer group's state, members, committed offsets and lag, as returned by
+/// [Admin#describeGroup].
 ///
-/// @param coordinator node id of the node that coordinates it
-/// @param assignor by which partitions are spread now
-/// @param partitions all that a member subscribes to or that have a committed offset, by topic and
-///   number
-/// @param isClassic whether the members share partitions out by themselves, as programs with
-///   Kafka's classic group protocol do; else the cluster does
-/// @param protocolType of a classic group: what kind of programs the members are, in their own
-///   words
-/// @param protocol of a classic group: how the members share, in their own words
+/// @param coordinator the node id of the group coordinator
+/// @param assignor the assignment strategy in use
+/// @param partitions the partitions that a member subscribes to or that have a committed offset,
+///   sorted by topic and partition
+/// @param isClassic whether the group uses Kafka's classic protocol, in which the members rather
+///   than the coordinator compute the assignment
+/// @param protocolType for a classic group, the protocol type that the members report, such as
+///   `consumer`
+/// @param protocol for a classic group, the protocol that the members selected, such as `range`
 public record GroupDescription(
         String groupId,
         GroupState state,
@@ -26,17 +27,19 @@ public record GroupDescription(
         String protocolType,
         String protocol) {
 
-    /// One member.
+    /// A member of the group.
     ///
-    /// @param id chosen by the coordinator
-    /// @param groupInstanceId what a static member calls itself; empty: it is none
-    /// @param clientId what the program calls itself; may be empty
-    /// @param epoch of its newest assignment
-    /// @param isConnected `false`: its stream is broken, and its partitions wait for it
-    /// @param isStandby it has nothing to read, because others have it all
-    /// @param topics subscribed to by name
-    /// @param topicPattern subscribed to beside those, in RE2's syntax; empty: none
-    /// @param host where it calls from; empty: that is not known
+    /// @param id the member id, assigned by the coordinator
+    /// @param groupInstanceId the id of a static member, or an empty string for a dynamic member
+    /// @param clientId the label that the application has set; may be empty
+    /// @param epoch the member epoch of its latest assignment
+    /// @param isConnected whether its stream to the coordinator is open; a disconnected member
+    ///   keeps its partitions until it reconnects or is removed
+    /// @param isStandby whether it is idle because all partitions are assigned to other members
+    /// @param topics the topics that it subscribes to by name
+    /// @param topicPattern its pattern subscription in RE2 syntax, or an empty string if it has
+    ///   none
+    /// @param host the host that it connects from, or an empty string if it is unknown
     public record Member(
             String id,
             String groupInstanceId,
@@ -48,14 +51,15 @@ public record GroupDescription(
             String topicPattern,
             String host) {}
 
-    /// One partition.
+    /// The group's progress in one partition.
     ///
-    /// @param owner id of the member that reads it; empty: nobody does
-    /// @param committedOffset of the next record to read; empty: nothing was ever committed
-    /// @param metadata what was committed beside the offset
-    /// @param highWatermark exclusive; empty when the leader did not answer
-    /// @param lag records from the committed offset to the high watermark; empty if either is
-    ///   unknown
+    /// @param owner the id of the member that reads the partition, or an empty string if it is
+    ///   unassigned
+    /// @param committedOffset the offset of the next record to read, or empty if none is committed
+    /// @param metadata the application-defined string that was committed with the offset
+    /// @param highWatermark the end of the committed records, exclusive, or empty if the leader did
+    ///   not respond
+    /// @param lag the high watermark minus the committed offset, or empty if either is unknown
     public record Partition(
             TopicPartition partition,
             String owner,

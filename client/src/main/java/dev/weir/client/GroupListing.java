@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
-/// One line of a list of consumer groups.
+/// A summary of one consumer group, as returned by [Admin#listGroups].
 ///
-/// @param memberCount how many there are, standing by included
-/// @param isClassic whether the members share partitions out by themselves, as programs with
-///   Kafka's classic group protocol do; else the cluster does
+/// @param memberCount the number of members, including those without partitions
+/// @param isClassic whether the group uses Kafka's classic protocol, in which the members rather
+///   than the coordinator compute the assignment
 public record GroupListing(String groupId, GroupState state, int memberCount, boolean isClassic) {}

@@ -27,7 +27,8 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/// Messages of a membership to and from the core's types.
+/// Converts between the gRPC messages that a consumer exchanges with its group coordinator (join,
+/// assignment, commit and leave) and the types of the client's membership state machine.
 final class GroupMemberMessages {
 
     private static final String FENCED = "FENCED_MEMBER_EPOCH";
@@ -105,9 +106,9 @@ final class GroupMemberMessages {
                 createdAfterSubscription);
     }
 
-    /// What a commit came to.
+    /// Converts the result of an offset commit.
     ///
-    /// @param requested partitions of the request
+    /// @param requested the partitions in the request
     static CommitOutcome outcome(CommitResult result, Set<GroupTopicPartition> requested) {
         if (!result.hasError() || GrpcErrorMapper.isOk(result.getError())) {
             return new CommitOutcome.Stored();
@@ -128,7 +129,7 @@ final class GroupMemberMessages {
         return new CommitOutcome.Rejected(rejected.isEmpty() ? requested : rejected, failure);
     }
 
-    /// Why a stream ended.
+    /// Classifies the failure that ended a membership stream.
     static MembershipEndReason endReason(ClientException failure) {
         if (isRemoved(failure)) {
             return new MembershipEndReason.Removed(failure);
@@ -136,26 +137,28 @@ final class GroupMemberMessages {
         if (failure.reason().equals("INSTANCE_ID_IN_USE")) {
             return new MembershipEndReason.InstanceIdInUse(failure);
         }
-        // Nobody else has this member's id: it was a stream that it had given up, and that some
-        // node had kept back.
+        // No other consumer has this member id, so the conflict is with one of its own abandoned
+        // streams that a node delivered late.
         boolean isOwnStaleStream = failure.reason().equals(MOVED);
         return isOwnStaleStream || GrpcErrorMapper.isRetriable(failure)
                 ? new MembershipEndReason.Disconnected(retryDelayMs(failure))
                 : new MembershipEndReason.Rejected(failure);
     }
 
-    /// Whether the group does not know the member any more.
+    /// Returns whether the failure means that the member was removed from its group.
     static boolean isRemoved(ClientException failure) {
         return failure.reason().equals("UNKNOWN_MEMBER")
                 || failure.reason().equals("REBALANCE_TIMED_OUT");
     }
 
-    /// What the coordinator says of a partition that is another member's.
+    /// Returns the error that the coordinator would return for a commit to partitions that the
+    /// member does not own.
     static ClientException fenced(List<TopicPartition> partitions) {
         return new ClientException.Rejected(
                 io.grpc.Status.Code.FAILED_PRECONDITION,
                 FENCED,
-                "not assigned to this consumer, so it cannot commit: " + partitions,
+                "cannot commit offsets for partitions that are not assigned to this consumer: "
+                        + partitions,
                 Map.of("rejected_partitions", partitions.toString()),
                 Optional.empty());
     }

@@ -9,7 +9,8 @@ import dev.weir.api.v1.GroupPartition;
 import java.util.List;
 import java.util.OptionalLong;
 
-/// Wire messages about groups to this client's types.
+/// Converts the gRPC responses for listing and describing consumer groups to [GroupListing] and
+/// [GroupDescription].
 final class GroupProtoConverter {
 
     private GroupProtoConverter() {}

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
-/// What a consumer group is doing.
+/// The state of a consumer group.
 public enum GroupState {
-    /// No members. Its offsets are kept for the cluster's `offsets.retention.ms`.
+    /// The group has no members. Its committed offsets are kept for the cluster's
+    /// `offsets.retention.ms`.
     EMPTY,
-    /// Partitions are on their way from one member to another; all others are read as before.
+    /// A rebalance is moving partitions between members. Partitions that are not moving continue to
+    /// be read.
     RECONCILING,
-    /// Every member reads what it should.
+    /// Every member has its target assignment.
     STABLE,
-    /// Something that this client does not know.
+    /// The server reported a state that this version of the client does not recognize.
     UNKNOWN
 }

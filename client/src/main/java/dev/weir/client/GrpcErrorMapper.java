@@ -16,7 +16,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// The one place where statuses become exceptions.
+/// Converts gRPC errors to [ClientException]s and classifies them, for example as retriable. All
+/// such conversions go through this class.
 final class GrpcErrorMapper {
 
     private static final String DOMAIN = "weir";
@@ -25,7 +26,7 @@ final class GrpcErrorMapper {
 
     private GrpcErrorMapper() {}
 
-    /// @param failure as a stub throws it or a stream observer gets it
+    /// Converts an exception that a stub has thrown or a stream observer has received.
     static ClientException toException(Throwable failure) {
         if (failure instanceof ClientException known) {
             return known;
@@ -40,7 +41,8 @@ final class GrpcErrorMapper {
             return toException(status);
         }
         return switch (code) {
-            // A node's own INTERNAL has details. Without them it is a stream that broke in transit.
+            // An INTERNAL status from a node always has details. Without them, the stream failed in
+            // transit.
             case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED, UNKNOWN, INTERNAL ->
                     new ClientException.Unreachable(
                             code + ": " + io.grpc.Status.fromThrowable(failure).getDescription(),
@@ -55,8 +57,8 @@ final class GrpcErrorMapper {
         };
     }
 
-    /// What a failure goes back to if a class is missing, or is there in a version that does not
-    /// fit: no attempt can ever pass.
+    /// Returns the `LinkageError` among the causes of a failure, or `null` if there is none. It
+    /// indicates a missing or incompatible class, so no retry can succeed.
     static @Nullable LinkageError linkageError(@Nullable Throwable failure) {
         var cause = failure;
         for (int i = 0; cause != null && i < MAX_CAUSE_DEPTH; i++) {
@@ -68,7 +70,7 @@ final class GrpcErrorMapper {
         return null;
     }
 
-    /// @param status of one request, as answers carry it
+    /// Converts the status of one request, as embedded in a response.
     static ClientException.Rejected toException(Status status) {
         var code = io.grpc.Status.fromCodeValue(status.getCode()).getCode();
         var reason = code.name();
@@ -89,15 +91,15 @@ final class GrpcErrorMapper {
                 }
             }
         } catch (InvalidProtocolBufferException e) {
-            // A detail that cannot be read leaves the code and the message, which stand by
-            // themselves.
+            // Ignore an unreadable detail. The code and message are sufficient.
             metadata = Map.of();
         }
         return new ClientException.Rejected(
                 code, reason, status.getMessage(), metadata, retryDelay);
     }
 
-    /// Whether the request itself was refused, or the node or the moment was wrong.
+    /// Returns whether the failure is transient, so that the request may succeed later or on
+    /// another node.
     static boolean isRetriable(ClientException failure) {
         return switch (failure) {
             case ClientException.Unreachable ignored -> true;
@@ -119,7 +121,8 @@ final class GrpcErrorMapper {
         };
     }
 
-    /// Whether the node that answered, or did not, is the problem: another one may answer.
+    /// Returns whether the failure is specific to the node that was called, so that another node
+    /// should be tried.
     static boolean isNodeFailure(ClientException failure) {
         return failure instanceof ClientException.Unreachable
                 || failure.reason().equals("NODE_STOPPING")
@@ -127,19 +130,20 @@ final class GrpcErrorMapper {
                 || failure.reason().equals("UNAVAILABLE");
     }
 
-    /// Whether a node does not know the topic that was asked for. By its id it is asked for where
-    /// another one of its name must not answer; programs only ever name names.
+    /// Returns whether the node does not know the topic, by name or by id. Applications use only
+    /// names, but the client uses the id where a recreated topic must not match.
     static boolean isUnknownTopic(ClientException failure) {
         return failure.reason().equals(UNKNOWN_TOPIC)
                 || failure.reason().equals("UNKNOWN_TOPIC_ID");
     }
 
-    /// Whether a node does not serve a batch because its bytes are damaged.
+    /// Returns whether the node rejected a fetch because a stored batch is corrupt.
     static boolean isCorruptBatch(ClientException.Rejected failure) {
         return failure.reason().equals("STORED_BATCH_CORRUPT");
     }
 
-    /// The same as the reader says it of a batch that it cannot read itself.
+    /// Converts a broker's report of a corrupt batch to the exception that the reader throws for
+    /// corruption that it detects itself.
     static ClientException.CorruptBatch toCorruptBatch(
             TopicPartition partition, ClientException.Rejected failure) {
         var metadata = failure.metadata();
@@ -159,7 +163,7 @@ final class GrpcErrorMapper {
         }
     }
 
-    /// What the server would say of a partition that is not there.
+    /// Returns the error that the server would return for a partition that does not exist.
     static ClientException.Rejected unknownPartition(String topic, String partition) {
         return new ClientException.Rejected(
                 io.grpc.Status.Code.NOT_FOUND,
@@ -169,7 +173,7 @@ final class GrpcErrorMapper {
                 Optional.empty());
     }
 
-    /// A topic was read, and is no more.
+    /// Returns the error for a topic that was deleted while it was being read.
     static ClientException.Rejected deletedTopic(String topic, boolean isRecreated) {
         return new ClientException.Rejected(
                 io.grpc.Status.Code.NOT_FOUND,
@@ -177,28 +181,27 @@ final class GrpcErrorMapper {
                 isRecreated
                         ? "topic "
                                 + topic
-                                + " was deleted and made again while it was read; begin anew to"
-                                + " read the new one"
-                        : "topic " + topic + " was deleted while it was read",
+                                + " was deleted and recreated while it was being read; assign it"
+                                + " again to read the new topic"
+                        : "topic " + topic + " was deleted while it was being read",
                 Map.of("topic", topic),
                 Optional.empty());
     }
 
-    /// What becomes of records for partitions that a topic does not have any more.
+    /// Returns the error for records addressed to partitions that a recreated topic no longer has.
     static ClientException.Rejected removedPartitions(String topic, int count) {
         return new ClientException.Rejected(
                 io.grpc.Status.Code.NOT_FOUND,
                 UNKNOWN_TOPIC,
                 "topic "
                         + topic
-                        + " was deleted and made again, and has the partitions 0 to "
-                        + (count - 1)
-                        + " now",
+                        + " was deleted and recreated, and now has only partitions 0 to "
+                        + (count - 1),
                 Map.of("topic", topic),
                 Optional.empty());
     }
 
-    /// What the server says of a partition that nobody leads now.
+    /// Returns the error that the server would return for a partition without a leader.
     static ClientException.Rejected noLeader(TopicPartition partition) {
         return new ClientException.Rejected(
                 io.grpc.Status.Code.UNAVAILABLE,

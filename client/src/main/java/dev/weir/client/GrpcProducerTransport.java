@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 
 import dev.weir.api.v1.DescribeTopicRequest;
@@ -34,8 +35,11 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/// A producer's streams and calls. Everything here runs in the producer's turns, but the observers,
-/// which run on the connection's event loop and only post.
+/// Implements a producer's network I/O over gRPC: produce streams, leader lookups and producer ID
+/// requests.
+///
+/// Methods run on the producer's [SenderLoop]. The gRPC observers run on the connection's event
+/// loop and post their results to the sender loop.
 final class GrpcProducerTransport implements SenderLoop.Transport {
 
     private final NodeConnections nodes;
@@ -46,28 +50,29 @@ final class GrpcProducerTransport implements SenderLoop.Transport {
     private final LeaderEpochTracker epochs = new LeaderEpochTracker();
     private final Set<String> topics = new HashSet<>();
 
-    /// Is told what was learnt of topics.
+    /// Receives the topic metadata changes that the transport detects.
     interface Listener {
 
-        /// A topic has so many partitions. Event loops.
+        /// Called on a network thread with the current partition count of a topic.
         void onPartitionCount(TopicPartitions topic);
 
-        /// How many partitions a topic is taken to have.
+        /// Returns the producer's cached partition count for a topic, or 0 if it is unknown.
         int partitionCount(String topic);
 
-        /// No node says any more on its own when topics change. Event loops.
+        /// Called on a network thread when a produce stream has ended, so that its node no longer
+        /// pushes partition count changes.
         void onNotificationsLost();
 
-        /// Records are for a partition that is gone. In a turn.
+        /// Called on the sender loop with a batch whose partition no longer exists.
         void onDisplaced(ProducerEffect.Displaced<SendCallback> displaced);
 
-        /// A node knows no topic of that name, and nothing waits to be sent to it. In a turn.
+        /// Tries to remove the state of a topic that a node reported as unknown and that has no
+        /// queued batches. Called on the sender loop.
         ///
-        /// @return whether nothing is kept for it any more
+        /// @return whether the producer no longer holds any state for the topic
         boolean tryRemoveTopic(String topic);
     }
 
-    /// @param listener told what was learnt of topics
     GrpcProducerTransport(
             NodeConnections nodes, Duration requestTimeout, Acks acks, Listener listener) {
         this.nodes = nodes;
@@ -91,7 +96,7 @@ final class GrpcProducerTransport implements SenderLoop.Transport {
                         .setPartition(send.partition().partition())
                         .setAcks(acks)
                         .setTopicPartitions(listener.partitionCount(send.partition().topic()))
-                        // Not copied: the array stays as it is until the batch is answered.
+                        // No copy is needed: the array is not modified until the batch completes.
                         .setRecordBatch(UnsafeByteOperations.unsafeWrap(batch))
                         .build();
         loop.onSent(send.streamId(), send.partition(), batch.limit(), request.getSerializedSize());
@@ -128,7 +133,7 @@ final class GrpcProducerTransport implements SenderLoop.Transport {
     public void probeNode(String node) {
         nodes.probeAsync(node);
         if (!nodes.leaderLookupAddress(node).equals(nodes.anyAddress())) {
-            // The lookups that follow must not go to the node that they are about.
+            // The following leader lookups must not go to the node that is being probed.
             nodes.rotateFrom(node);
         }
     }
@@ -162,7 +167,7 @@ final class GrpcProducerTransport implements SenderLoop.Transport {
 
                     @Override
                     void onFailure(ClientException failure) {
-                        // Older nodes report a lost response of the controller as final.
+                        // Older nodes report a lost controller response as a non-retriable error.
                         var rejection =
                                 failure.reason().equals("CHANGE_OUTCOME_UNKNOWN")
                                         ? null
@@ -206,8 +211,8 @@ final class GrpcProducerTransport implements SenderLoop.Transport {
                         });
     }
 
-    /// A topic that is gone is not asked for with every connection that comes back. If it was not
-    /// gone, it is described again when something is sent to it.
+    /// Removes a deleted topic, so that its leaders are not looked up after every reconnect. If the
+    /// topic does exist, the next send to it fetches its metadata again.
     private void removeTopic(String topic) {
         if (listener.tryRemoveTopic(topic)) {
             topics.remove(topic);
@@ -215,9 +220,9 @@ final class GrpcProducerTransport implements SenderLoop.Transport {
         }
     }
 
-    /// Asks again who leads what: a node that could not be reached is back.
+    /// Looks up the leaders of all topics again whenever an unreachable node becomes reachable.
     ///
-    /// @return undoes it
+    /// @return an action that removes the listener
     Runnable watchReachability(SenderLoop loop) {
         return nodes.addReachableListener(
                 () ->
@@ -228,8 +233,8 @@ final class GrpcProducerTransport implements SenderLoop.Transport {
                                 }));
     }
 
-    /// Tells the core what a description says of leaders, and how they are reached. One that is
-    /// older than what was heard already says nothing.
+    /// Posts the address to use for each partition of a described topic to the producer core.
+    /// Partitions whose leader epoch is lower than the highest known epoch are left out.
     void postLeaders(SenderLoop loop, DescribeTopicResponse response) {
         var topic = response.getTopic();
         var leaders = new LinkedHashMap<TopicPartition, String>();
@@ -245,8 +250,8 @@ final class GrpcProducerTransport implements SenderLoop.Transport {
             boolean hasLeader = !partition.getLeaderAddress().isEmpty();
             allLeadersKnown &= isCurrentEpoch && hasLeader;
             if (isCurrentEpoch) {
-                // While nobody leads, a node waits for the leader better than this client could: it
-                // sees the election as it happens.
+                // Without a leader, send to any node. It sees the election as it happens, so it can
+                // forward sooner than this client could retry.
                 var leader = partition.getLeaderAddress();
                 leaders.put(id, hasLeader ? nodes.route(leader) : nodes.anyAddress());
             }
@@ -268,7 +273,7 @@ final class GrpcProducerTransport implements SenderLoop.Transport {
         return stub.withDeadlineAfter(requestTimeout.toNanos(), TimeUnit.NANOSECONDS);
     }
 
-    /// One answer or one failure.
+    /// Reports the result of a unary call as either a response or a [ClientException].
     private abstract static class UnaryCallback<T> implements StreamObserver<T> {
 
         abstract void onSuccess(T response);
@@ -287,12 +292,12 @@ final class GrpcProducerTransport implements SenderLoop.Transport {
 
         @Override
         public void onCompleted() {
-            // The answer came before.
+            // The response was handled in onNext.
         }
     }
 
-    /// One produce stream. Opened after the node has named its limits, which shows too that it is
-    /// there.
+    /// One produce stream to a node. It is opened after `GetServerInfo` has returned the initial
+    /// flow-control credit, which also shows that the node is reachable.
     private final class ProduceStreamCall
             implements ClientResponseObserver<ProduceRequest, ProduceResponse> {
 
@@ -301,7 +306,7 @@ final class GrpcProducerTransport implements SenderLoop.Transport {
         private final long streamId;
         private final Map<Long, TopicPartition> inFlight = new ConcurrentHashMap<>();
 
-        /// Of `acks=none`.
+        /// Uses returned credit to detect that the node has received an `acks=none` batch.
         private final CreditReturnTracker creditTracker = new CreditReturnTracker();
 
         private volatile @Nullable ClientCallStreamObserver<ProduceRequest> requests;
@@ -358,7 +363,7 @@ final class GrpcProducerTransport implements SenderLoop.Transport {
             creditTracker.close();
             var stream = requests;
             if (stream != null) {
-                stream.cancel("given up", null);
+                stream.cancel("cancelled by the client", null);
             }
         }
 
@@ -402,7 +407,8 @@ final class GrpcProducerTransport implements SenderLoop.Transport {
         public void onCompleted() {
             onEnded(
                     new ClientException.Unreachable(
-                            node + " ended the stream", new IllegalStateException("ended")));
+                            node + " closed the produce stream",
+                            new IllegalStateException("ended")));
         }
 
         private void onEnded(ClientException failure) {
@@ -418,6 +424,45 @@ final class GrpcProducerTransport implements SenderLoop.Transport {
                         streams.remove(streamId);
                         return core.onStreamEnded(streamId, failure, nowNs);
                     });
+        }
+    }
+
+    /// Tracks the highest leader epoch that a producer has seen for each partition, so that stale
+    /// metadata from a lagging node cannot send it back to a former leader.
+    ///
+    /// Thread-safe.
+    private static final class LeaderEpochTracker {
+
+        /// The epochs of one topic. The ID is stored because a re-created topic starts at epoch 0
+        /// again.
+        private record TopicEpochs(ByteString id, Map<Integer, Integer> highestEpochs) {}
+
+        private final Map<String, TopicEpochs> topics = new HashMap<>();
+
+        /// Records a leader epoch from a topic description.
+        ///
+        /// @return whether the epoch is current, that is, no higher epoch is known
+        synchronized boolean updateFromMetadata(
+                String topic, ByteString topicId, int partition, int epoch) {
+            var known = topics.get(topic);
+            if (known == null || !known.id.equals(topicId)) {
+                known = new TopicEpochs(topicId, new HashMap<>());
+                topics.put(topic, known);
+            }
+            return known.highestEpochs.merge(partition, epoch, Math::max) == epoch;
+        }
+
+        /// Removes the epochs of a topic that appears to have been deleted.
+        synchronized void remove(String topic) {
+            topics.remove(topic);
+        }
+
+        /// Records a leader epoch that a node reported in an error response.
+        synchronized void updateFromError(String topic, int partition, int epoch) {
+            var known = topics.get(topic);
+            if (known != null) {
+                known.highestEpochs.merge(partition, epoch, Math::max);
+            }
         }
     }
 }

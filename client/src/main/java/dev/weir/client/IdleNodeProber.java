@@ -11,18 +11,19 @@ import io.grpc.stub.StreamObserver;
 import java.util.Collection;
 import java.util.concurrent.TimeUnit;
 
-/// Asks the nodes that a reader hears nothing of whether they are still there: a reader sends
-/// nothing by itself, so nothing else would tell within a second that a host is out of reach.
+/// Sends a liveness probe to nodes whose fetch streams have been idle for 250 ms. An idle [Reader]
+/// sends no requests, so without probes it could not detect an unreachable host within a second.
 ///
-/// The reader's own, but for the answers, which come on a network thread.
+/// Not thread-safe: used by the polling thread. Probe responses arrive on a network thread.
 final class IdleNodeProber {
 
-    /// How often a reader has to look while nothing comes.
+    /// How often an idle reader must call [#check].
     static final long CHECK_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private static final long IDLE_NS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    /// For an answer; and [NodeConnections#probeAsync] takes as long again to be sure.
+    /// The deadline of a probe. After a timeout, [NodeConnections#probeAsync] takes about as long
+    /// again to confirm the failure.
     private static final long PROBE_TIMEOUT_MS = 250;
 
     private final NodeConnections nodes;
@@ -31,7 +32,7 @@ final class IdleNodeProber {
         this.nodes = nodes;
     }
 
-    /// Asks where that is due: at most one question a node is open.
+    /// Probes the node of each idle stream. At most one probe per stream is in flight.
     void check(Collection<FetchStreamCall> streams, long nowNs) {
         for (var stream : streams) {
             if (nowNs - stream.lastReceivedNs() > IDLE_NS && stream.tryBeginProbe()) {
@@ -48,7 +49,8 @@ final class IdleNodeProber {
                         new StreamObserver<>() {
                             @Override
                             public void onNext(GetServerInfoResponse response) {
-                                // That something came is all there is to know.
+                                // Any response shows that the node is alive; its content is
+                                // irrelevant.
                             }
 
                             @Override

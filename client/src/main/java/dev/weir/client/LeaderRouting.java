@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
-/// How a client comes to the nodes that lead its partitions.
+/// Selects whether a client connects directly to partition leaders or only to its bootstrap
+/// servers.
 public enum LeaderRouting {
-    /// Connects to leaders by the addresses that the cluster names. One that cannot be reached is
-    /// reached through a node that can, and tried again later.
+    /// Connects to leaders at their advertised addresses. Requests for an unreachable leader are
+    /// forwarded by a reachable node until a direct connection succeeds again.
     DIRECT,
-    /// Connects to bootstrap nodes only and never dials an address that the cluster names: for
-    /// networks where those mean nothing to the client. Nodes forward to leaders.
+    /// Connects only to the bootstrap servers, which forward requests to the leaders. Use this when
+    /// the advertised addresses are not reachable from the client's network.
     VIA_BOOTSTRAP
 }

@@ -15,11 +15,11 @@ import io.grpc.Status;
 
 import java.util.concurrent.TimeUnit;
 
-/// Sets the deadline of a unary call from a [AdaptiveLookupTimeout] and reports the result back to
-/// it. Thread-safe.
+/// A gRPC interceptor that sets the deadline of a unary call from an [AdaptiveLookupTimeout] and
+/// reports the call's latency or timeout back to it. Thread-safe.
 ///
 /// @param timeout shared by all calls to the cluster; guarded by its own monitor
-/// @param limitNs upper bound of the deadline, in nanoseconds
+/// @param limitNs the upper bound of the timeout, in nanoseconds
 record LookupDeadlineInterceptor(AdaptiveLookupTimeout timeout, long limitNs)
         implements ClientInterceptor {
 

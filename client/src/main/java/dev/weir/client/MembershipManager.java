@@ -35,14 +35,15 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
-/// A consumer's place in its group: one `Join` stream, kept up whether the program polls or not.
+/// Maintains a consumer's group membership over a single `Join` stream: receives assignments, sends
+/// offset commits and reconnects. The membership stays alive whether or not the application polls.
 ///
-/// The monitor guards core and stream. What the network says goes through a queue to this class's
-/// thread, which also keeps the time; what the consumer wants enters the core directly. Commits are
-/// answered outside of the monitor.
+/// Thread-safe. This object's monitor guards the [GroupMemberCore] and the stream. Network events
+/// are queued to a background thread, which also runs the timers; calls from the consumer enter the
+/// core directly. Commit futures are completed outside the monitor.
 final class MembershipManager {
 
-    /// Something for the core to decide on.
+    /// An input to the [GroupMemberCore], which returns the effects to perform.
     @FunctionalInterface
     private interface Event {
         List<GroupMemberEffect<CompletableFuture<Void>>> on(
@@ -61,9 +62,9 @@ final class MembershipManager {
     private volatile boolean isChanged;
     private volatile boolean isClosed;
 
-    /// Begins to join.
+    /// Starts the background thread, which joins the group.
     ///
-    /// @param onChange called on any thread whenever [#isChanged] becomes `true`
+    /// @param onChange called on an arbitrary thread whenever [#isChanged] becomes `true`
     MembershipManager(
             ConsumerConfig config,
             Duration commitTimeout,
@@ -78,11 +79,12 @@ final class MembershipManager {
                         commitTimeout.toNanos(),
                         ThreadLocalRandom.current().nextLong(),
                         System.nanoTime());
-        // No virtual thread: a program that keeps their carriers busy must not lose its place.
+        // A platform thread, so that an application that occupies all carrier threads does not lose
+        // its membership.
         var unused = Thread.ofPlatform().name("weir-consumer").daemon(true).start(this::run);
     }
 
-    /// Whether [#pollChange] has something to say. Costs next to nothing.
+    /// Returns whether [#pollChange] has a change to report. Does not take the lock.
     boolean isChanged() {
         return isChanged;
     }
@@ -92,34 +94,36 @@ final class MembershipManager {
         return member.pollChange();
     }
 
-    /// Why the group does not take this consumer.
+    /// Returns the error that permanently ended or prevented the membership, or `null` if there is
+    /// none.
     synchronized @Nullable RuntimeException rejection() {
         return member.rejection();
     }
 
-    /// What was revoked is neither read nor committed any more.
+    /// Reports that the consumer has stopped reading and committing the revoked partitions.
     void onPartitionsReleased() {
         step(GroupMemberCore::onPartitionsReleased);
     }
 
-    /// Commits offsets of partitions that were taken and not released.
+    /// Commits offsets for partitions that the consumer owns and has not yet released.
     ///
-    /// @return fails with a [ClientException]
+    /// @return a future that completes when the offsets are stored, or fails with a
+    ///   [ClientException]
     CompletableFuture<Void> commit(Map<GroupTopicPartition, Long> offsets) {
         var commit = new CompletableFuture<Void>();
         step((core, nowNs) -> core.commit(offsets, commit, nowNs));
         return commit;
     }
 
-    /// Ends the membership. Commits that are not answered fail.
+    /// Ends the membership. Pending commits fail.
     ///
-    /// @param isPermanent whether others may have the partitions at once, and not only when it is
-    ///   clear that this member does not come back
-    /// @param timeout how long to wait for the node to have heard it
+    /// @param isPermanent whether to leave the group, so that the partitions are reassigned
+    ///   immediately; otherwise they stay reserved until the member's session expires
+    /// @param timeout how long to wait for the node to acknowledge the leave by closing the stream
     void close(boolean isPermanent, Duration timeout) {
         step((core, ignored) -> core.leave(isPermanent));
         isClosed = true;
-        events.add((ignored, alsoIgnored) -> List.of()); // wakes the thread
+        events.add((ignored, alsoIgnored) -> List.of()); // Wakes the background thread.
         JoinStream last;
         synchronized (this) {
             last = call;
@@ -147,9 +151,14 @@ final class MembershipManager {
         } catch (ClientException.Closed | RejectedExecutionException e) {
             fail(new ClientException.Closed("the client was closed before its consumer"));
         } catch (RuntimeException | Error e) {
-            // Nothing that can go wrong here is a state to go on from; the program must hear of it.
-            LOG.error("the consumer of group {} stopped on a defect", config.groupId(), e);
-            fail(new ClientException.Closed("the consumer stopped on a defect: " + e));
+            // The state may be inconsistent, so stop and report the failure to the application.
+            LOG.error(
+                    "The consumer of group {} stopped because of an internal error",
+                    config.groupId(),
+                    e);
+            fail(
+                    new ClientException.Closed(
+                            "the consumer stopped because of an internal error: " + e));
         }
     }
 
@@ -203,12 +212,12 @@ final class MembershipManager {
         return cause != null
                 ? cause
                 : new ClientException.Unreachable(
-                        "group "
+                        "the offset commit for group "
                                 + config.groupId()
-                                + " did not answer a commit within "
+                                + " timed out after "
                                 + commitTimeout.toMillis()
-                                + " ms; it may be stored",
-                        new IllegalStateException("no answer"));
+                                + " ms; the offsets may or may not have been stored",
+                        new IllegalStateException("no response"));
     }
 
     private void openStream(long streamId, String memberId) {
@@ -248,13 +257,15 @@ final class MembershipManager {
 
                             @Override
                             public void onError(Throwable failure) {
-                                // A refusal is an answer; a broken connection ends the stream too.
+                                // An error response shows that the node is alive. A broken
+                                // connection needs no handling here, because it also ends the Join
+                                // stream.
                                 onProbeResult(!nodes.isUnresponsive(node, failure));
                             }
 
                             @Override
                             public void onCompleted() {
-                                // The answer came before.
+                                // The response was handled in onNext.
                             }
 
                             private void onProbeResult(boolean isAlive) {
@@ -278,7 +289,8 @@ final class MembershipManager {
         }
     }
 
-    /// One stream. What it is told runs on the connection's event loop and only posts.
+    /// One `Join` stream. Its callbacks run on the connection's event loop and queue events for the
+    /// background thread.
     private final class JoinStream implements ClientResponseObserver<JoinRequest, JoinResponse> {
 
         private final long streamId;
@@ -288,7 +300,7 @@ final class MembershipManager {
         private boolean isHalfClosed;
         private volatile boolean isCancelled;
 
-        /// Partitions of the one commit that is on its way.
+        /// The partitions of the commit in flight. There is at most one such commit.
         private volatile Set<GroupTopicPartition> inFlightCommit = Set.of();
 
         JoinStream(long streamId, String node) {
@@ -312,17 +324,17 @@ final class MembershipManager {
         void cancel() {
             if (requests != null && !isFinished()) {
                 isCancelled = true;
-                requests.cancel("given up", null);
+                requests.cancel("cancelled by the client", null);
             }
         }
 
-        /// Whether there is nobody to say anything to. The connection may be gone too, and would
-        /// not take it.
+        /// Returns whether the stream has ended or was cancelled. Nothing may be sent after that,
+        /// because the connection may be closed too.
         private boolean isFinished() {
             return isCancelled || ended.getCount() == 0;
         }
 
-        /// Waits for the node to end a stream that this side has closed.
+        /// Waits for the node to close the stream, if the client has half-closed it.
         void awaitEnd(Duration timeout) {
             try {
                 if (isHalfClosed) {
@@ -347,7 +359,7 @@ final class MembershipManager {
                 }
                 case COMMITTED -> onCommitResult(response.getCommitted());
                 case RESPONSE_NOT_SET -> {
-                    // A newer server says something that this client does not know.
+                    // Ignore response types that were added by a newer server.
                 }
             }
         }
@@ -383,7 +395,8 @@ final class MembershipManager {
         public void onCompleted() {
             onEnded(
                     new ClientException.Unreachable(
-                            node + " ended the stream", new IllegalStateException("ended")));
+                            node + " closed the group membership stream",
+                            new IllegalStateException("ended")));
         }
 
         void onEnded(ClientException failure) {

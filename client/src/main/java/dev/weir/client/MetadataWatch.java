@@ -6,18 +6,22 @@ import dev.weir.api.v1.WatchMetadataResponse;
 import java.time.Duration;
 import java.util.Optional;
 
-/// The metadata as it changes: a snapshot or the changes after an offset, then every change once,
-/// in order, also over reconnects. One thread at a time.
+/// A stream of cluster metadata changes. It starts with a snapshot, or with the changes after a
+/// given metadata offset, and then delivers every change once and in order, including across
+/// reconnects.
+///
+/// Not thread-safe.
 public interface MetadataWatch extends AutoCloseable {
 
-    /// The next update.
+    /// Returns the next update, blocking until one arrives or the timeout expires.
     ///
-    /// @param timeout how long to wait for one
-    /// @return empty if none came in time
-    /// @throws ClientException if the watch cannot go on, for example because its offset is no
-    ///   longer kept
+    /// @param timeout the maximum time to wait
+    /// @return the update, or empty if the timeout expired or the thread was interrupted
+    /// @throws ClientException if the watch is closed or cannot resume, for example because the
+    ///   changes after its offset are no longer retained
     Optional<WatchMetadataResponse> next(Duration timeout);
 
+    /// Cancels the watch. Later calls to [#next] throw [ClientException.Closed].
     @Override
     void close();
 }

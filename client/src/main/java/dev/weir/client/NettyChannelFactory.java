@@ -22,31 +22,33 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/// Plaintext HTTP/2 connections, all on one event loop of their own; native epoll where it loads.
+/// Creates plaintext gRPC channels that share one Netty event loop thread. Uses native epoll if it
+/// is available.
 ///
-/// Callbacks run on the event loop itself. Those of the client only enqueue; a producer has an
-/// event loop to itself.
+/// gRPC callbacks run directly on the event loop. Those of the shared client connections only
+/// enqueue events; each producer has its own event loop.
 final class NettyChannelFactory implements AutoCloseable {
 
-    /// The largest batch of any topic, and the message around it.
+    /// The inbound message limit: the largest batch that any topic allows, plus the enclosing
+    /// message.
     static final int MAX_MESSAGE_BYTES = 33 * 1024 * 1024;
 
     private static final int FLOW_CONTROL_WINDOW_BYTES = 4 * 1024 * 1024;
     private static final long KEEP_ALIVE_TIMEOUT_MS = 2_000;
 
-    /// How long sent bytes may go unacknowledged by the other host's kernel, which takes them even
-    /// while its process is busy.
+    /// How long sent bytes may remain unacknowledged. It can be short, because the peer's kernel
+    /// acknowledges them even while the peer process is busy.
     private static final int TCP_USER_TIMEOUT_MS = 750;
 
-    /// The kernel's own probes of a silent connection, for a reader that is not polled: one that is
-    /// asks by itself ([IdleNodeProber]).
+    /// The idle time and interval of TCP keepalive probes. They detect a dead host while a reader
+    /// is not being polled; a polled reader uses [IdleNodeProber].
     private static final int TCP_KEEPALIVE_SECONDS = 1;
 
     private final ConnectionConfig config;
     private final EventLoopGroup eventLoop;
     private final Class<? extends Channel> channelType;
 
-    /// @param threadName of the event loop
+    /// @param threadName the name of the event loop thread
     NettyChannelFactory(ConnectionConfig config, String threadName) {
         this.config = config;
         boolean isEpoll = Epoll.isAvailable();
@@ -58,7 +60,7 @@ final class NettyChannelFactory implements AutoCloseable {
         channelType = isEpoll ? EpollSocketChannel.class : NioSocketChannel.class;
     }
 
-    /// The event loop, to work on.
+    /// Returns the event loop as an executor.
     ScheduledExecutorService executor() {
         return eventLoop.next();
     }
@@ -95,7 +97,7 @@ final class NettyChannelFactory implements AutoCloseable {
 
     @Override
     public void close() {
-        // Daemon thread: nothing waits for its end.
+        // The event loop is a daemon thread, so there is no need to wait for it.
         var unused = eventLoop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
     }
 }

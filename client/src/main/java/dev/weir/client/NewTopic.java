@@ -3,15 +3,18 @@ package dev.weir.client;
 
 import java.util.Map;
 
-/// A topic to create.
+/// The specification of a topic to create with [Admin].
 ///
-/// @param numPartitions 0: the cluster's default
-/// @param replicationFactor 0: min(3, registered brokers)
-/// @param configs by key
+/// @param name the topic name
+/// @param numPartitions the number of partitions, or 0 for the cluster's default
+/// @param replicationFactor the number of replicas per partition, or 0 for the default of min(3,
+///   registered brokers)
+/// @param configs the topic's configuration overrides, by key
 public record NewTopic(
         String name, int numPartitions, int replicationFactor, Map<String, String> configs) {
 
-    /// A topic with the cluster's defaults but for its number of partitions.
+    /// Returns a specification with the given partition count, the default replication factor and
+    /// no configuration overrides.
     public static NewTopic of(String name, int numPartitions) {
         return new NewTopic(name, numPartitions, 0, Map.of());
     }

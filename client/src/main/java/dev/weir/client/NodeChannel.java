@@ -17,11 +17,14 @@ import io.grpc.Status;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
-/// The channel to one address, all of whose calls name the cluster that they are meant for. A node
-/// of another cluster refuses them unread, also if the connection ended there only a moment ago;
-/// the call then fails as if nobody had answered, so that callers go another way.
+/// A gRPC channel to one node that attaches the expected cluster ID to every call and verifies the
+/// cluster ID in every response.
 ///
-/// Any thread.
+/// A node of another cluster rejects such calls without processing them, even if the address was
+/// taken over only a moment ago. The call then fails with `UNAVAILABLE`, so that the caller retries
+/// on another node.
+///
+/// Thread-safe.
 final class NodeChannel extends ManagedChannel {
 
     private final String address;
@@ -30,7 +33,7 @@ final class NodeChannel extends ManagedChannel {
     private final BiConsumer<String, String> onClusterMismatch;
     private final ActivityInterceptor connection = new ActivityInterceptor();
 
-    /// @param onClusterMismatch told the address and what was found there
+    /// @param onClusterMismatch called with the address and a description of the mismatch
     NodeChannel(
             String address,
             ManagedChannel channel,
@@ -62,7 +65,7 @@ final class NodeChannel extends ManagedChannel {
         };
     }
 
-    /// What comes back of one call.
+    /// Checks the cluster ID in the headers and trailers of one call.
     private final class VerifyingListener<A> extends SimpleForwardingClientCallListener<A> {
 
         private boolean hasClusterId;
@@ -93,7 +96,8 @@ final class NodeChannel extends ManagedChannel {
                 return;
             }
             if (verifier.clusterId() == null) {
-                // The address that the program was given: to try on would hide the mistake.
+                // No cluster ID is known yet, so this is a configured bootstrap address. Retrying
+                // would hide the misconfiguration.
                 super.onClose(status.withDescription(mismatch), trailers);
                 return;
             }

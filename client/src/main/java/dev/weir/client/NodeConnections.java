@@ -27,26 +27,28 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/// The nodes that a client talks to: one channel an address, opened when it is first used, and what
-/// is known of who answers.
+/// A client's connection pool. Holds one lazily opened gRPC channel per node address, tracks which
+/// nodes are reachable, and selects the node for each request.
 ///
-/// A node that broke a connection, or does not take one, counts as unreachable until a connection
-/// to it comes about again; gRPC tries that with its own backoff, beside the traffic. Meanwhile
-/// what is meant for it goes through a node that is not unreachable. So does what is meant for an
-/// address where somebody else answers: [ClusterIdVerifier].
+/// A node that drops or does not accept a connection is unreachable until a connection succeeds
+/// again; gRPC reconnects in the background with its own backoff. Meanwhile, requests for that node
+/// are routed through a reachable one. The same applies to an address at which something other than
+/// this cluster responds (see [ClusterIdVerifier]).
 ///
-/// Any thread.
+/// Thread-safe.
 final class NodeConnections implements AutoCloseable {
 
     private static final long CLOSE_WAIT_MS = 2_000;
 
-    /// Addresses beside the bootstrap ones that are kept to ask when those are gone.
+    /// The maximum number of discovered addresses that are kept as fallbacks for the bootstrap
+    /// servers.
     private static final int MAX_LEARNED_ADDRESSES = 64;
 
-    /// For a node to say who it is.
+    /// The deadline of the call that verifies a node's cluster ID.
     private static final long VERIFY_TIMEOUT_MS = 1_000;
 
-    /// How often to look whether the cluster answers where somebody else, or nobody, did.
+    /// The delay before verifying an address again after a cluster ID mismatch or a missing
+    /// response.
     private static final long VERIFY_RETRY_MS = 5_000;
 
     /// A connection that delivered bytes this recently is slow or busy, but not dead.
@@ -78,13 +80,15 @@ final class NodeConnections implements AutoCloseable {
     private volatile boolean isClosed;
 
     /// @param connect opens a channel to an address
-    /// @param isUnreachable whether a new connection to an address does not come about; may block
+    /// @param isUnreachable tests whether a new connection to an address gets no response; may
+    ///   block
     NodeConnections(
             ConnectionConfig config,
             Function<String, ManagedChannel> connect,
             Predicate<String> isUnreachable) {
         this(config, connect, isUnreachable, new ClusterIdVerifier(config.bootstrapServers()));
-        // The others are first needed in a failover, when the name service may be down too.
+        // Resolve all bootstrap hosts now. Most are first needed during a failover, when DNS may be
+        // down too.
         for (var address : bootstrap) {
             FallbackDnsCache.system().prefetch(NodeAddress.parse(address).host());
         }
@@ -104,7 +108,8 @@ final class NodeConnections implements AutoCloseable {
         this.knownAddresses = bootstrap;
     }
 
-    /// The same nodes over other connections: begins with what is known here.
+    /// Returns a pool with separate channels that starts with this pool's known addresses and
+    /// shares its cluster ID verifier.
     NodeConnections withChannelFactory(Function<String, ManagedChannel> channelFactory) {
         var nodes = new NodeConnections(config, channelFactory, isUnreachable, verifier);
         nodes.knownAddresses = knownAddresses;
@@ -127,15 +132,16 @@ final class NodeConnections implements AutoCloseable {
         return new LookupDeadlineInterceptor(lookupTimeout, limit.toNanos());
     }
 
-    /// A node that can be asked anything: the same one until it fails.
+    /// Returns the address to use for requests that any node can serve. It stays the same until
+    /// that node fails.
     String anyAddress() {
         var all = knownAddresses;
         return all.get(currentIndex % all.size());
     }
 
-    /// Returns a node to ask whether `leader` still leads. That is another node if one is
-    /// reachable, because a leader that is partitioned from the cluster does not know that it was
-    /// replaced.
+    /// Returns the node to query for whether `leader` is still the leader. This is a different node
+    /// if one is reachable, because a leader that is partitioned from the cluster cannot detect
+    /// that it was replaced.
     String leaderLookupAddress(String leader) {
         var defaultAddress = anyAddress();
         if (!isDirect() || !defaultAddress.equals(leader)) {
@@ -147,17 +153,18 @@ final class NodeConnections implements AutoCloseable {
                 .orElse(defaultAddress);
     }
 
-    /// How many nodes can be tried one after the other.
+    /// Returns the number of known addresses.
     int count() {
         return knownAddresses.size();
     }
 
-    /// Whether addresses that the cluster names are dialled.
+    /// Returns whether the client connects to advertised addresses ([LeaderRouting#DIRECT]).
     boolean isDirect() {
         return routing == LeaderRouting.DIRECT;
     }
 
-    /// Where to send what is meant for a leader.
+    /// Returns the address to send a leader's requests to: the leader itself if possible, otherwise
+    /// a node that forwards them.
     String route(String leaderAddress) {
         if (routing == LeaderRouting.VIA_BOOTSTRAP) {
             return anyAddress();
@@ -172,7 +179,8 @@ final class NodeConnections implements AutoCloseable {
                 .orElse(leaderAddress);
     }
 
-    /// Says that a node did not take a connection, or broke it: others are asked until it is back.
+    /// Marks a node as unreachable after a failed or broken connection. Other nodes are used until
+    /// it reconnects.
     void markUnreachable(String address) {
         if (isClosed) {
             return;
@@ -185,8 +193,8 @@ final class NodeConnections implements AutoCloseable {
         warnIfAllUnreachable(address);
     }
 
-    /// Handles a short call that did not reach a node or got no response. The node counts as
-    /// [#markUnreachable] unless the call only waited behind other data, see [#isUnresponsive].
+    /// Handles a short call that did not reach a node or got no response. Calls [#markUnreachable]
+    /// unless the call only timed out behind other data (see [#isUnresponsive]).
     void onCallFailed(String address, Throwable failure) {
         if (!isTimeout(failure) || isUnresponsive(address, failure)) {
             markUnreachable(address);
@@ -208,7 +216,7 @@ final class NodeConnections implements AutoCloseable {
         return channel != null && channel.hasReceivedSince(sinceNs);
     }
 
-    /// Somebody else answers at an address.
+    /// Stops using an address at which something other than this cluster responds.
     private void onClusterMismatch(String address, String reason) {
         if (isClosed) {
             return;
@@ -220,7 +228,7 @@ final class NodeConnections implements AutoCloseable {
         verifier.warnOfMismatch(address, reason, anyAddress());
     }
 
-    /// Says so if none of the nodes is left to ask.
+    /// Notifies the verifier if all known nodes are unreachable.
     private void warnIfAllUnreachable(String last) {
         var all = knownAddresses;
         if (!isClosed && unreachable.containsAll(all)) {
@@ -228,11 +236,13 @@ final class NodeConnections implements AutoCloseable {
         }
     }
 
-    /// Says that a node owes an answer for long. Finds out, beside the traffic, whether it takes a
-    /// connection; if none comes about the ones that stand are dead too, and all calls on them fail
-    /// now: the kernel would hold on to them for seconds. The same if something takes connections
-    /// there that never answered, and does not now. Recently received bytes clear the suspicion: on
-    /// a saturated link, the new connection waits in the same queue as the data.
+    /// Checks in the background whether a node with an overdue response is still reachable.
+    ///
+    /// If a new TCP connection gets no response, the existing connection is presumed dead and is
+    /// closed, which fails its calls immediately; the kernel would take seconds to detect this. The
+    /// same applies if the address accepts connections but has never responded to a request and
+    /// does not respond now. Recently received bytes keep the connection open, because on a
+    /// saturated link the new connection waits in the same queue as the data.
     void probeAsync(String address) {
         if (isClosed || !probing.add(address)) {
             return;
@@ -271,8 +281,8 @@ final class NodeConnections implements AutoCloseable {
         return !wasSaturated;
     }
 
-    /// Whether no node has ever answered at an address, and none does now. Blocks for up to the
-    /// lookup timeout.
+    /// Returns whether no node has ever responded at an address and none responds now. Blocks for
+    /// up to the lookup timeout.
     private boolean isUnverifiedAndUnresponsive(String address) {
         if (isClosed || verifier.isVerified(address)) {
             return false;
@@ -287,7 +297,7 @@ final class NodeConnections implements AutoCloseable {
             boolean isUnverifiedAndUnresponsive =
                     GrpcErrorMapper.toException(e) instanceof ClientException.Unreachable;
             if (isUnverifiedAndUnresponsive && !isClosed) {
-                verifier.warnOfMismatch(address, "nothing answers at " + address, anyAddress());
+                verifier.warnOfMismatch(address, "no response from " + address, anyAddress());
             }
             return isUnverifiedAndUnresponsive;
         }
@@ -308,7 +318,8 @@ final class NodeConnections implements AutoCloseable {
         warnIfAllUnreachable(address);
     }
 
-    /// Says that a node cannot answer now, so that the next one is asked.
+    /// Moves [#anyAddress] to the next node, preferring a reachable one, if it currently returns
+    /// `failedAddress`.
     void rotateFrom(String failedAddress) {
         var all = knownAddresses;
         int startIndex = currentIndex;
@@ -326,13 +337,15 @@ final class NodeConnections implements AutoCloseable {
         currentIndex = next;
     }
 
-    /// Has `listener` called, on a network thread, whenever a node can be reached again.
+    /// Registers a listener that is called on a network thread whenever a node becomes reachable
+    /// again. Returns an action that removes the listener.
     Runnable addReachableListener(Runnable listener) {
         reachableListeners.add(listener);
         return () -> reachableListeners.remove(listener);
     }
 
-    /// Has `listener` called when these are to close, while they still work.
+    /// Registers a listener that is called at the start of [#close], while the channels still work.
+    /// Returns an action that removes the listener.
     Runnable addCloseListener(Runnable listener) {
         closeListeners.add(listener);
         return () -> closeListeners.remove(listener);
@@ -354,12 +367,12 @@ final class NodeConnections implements AutoCloseable {
         channels.values().forEach(ManagedChannel::shutdown);
         if (!awaitTermination()) {
             channels.values().forEach(ManagedChannel::shutdownNow);
-            // Only when every call has heard of it may the connections' threads go.
+            // The event loop may stop only after every call has been notified of the shutdown.
             awaitTermination();
         }
     }
 
-    /// @return `false`: calls are still under way after a while
+    /// Waits up to [#CLOSE_WAIT_MS] for all channels to terminate, and returns whether they did.
     private boolean awaitTermination() {
         long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(CLOSE_WAIT_MS);
         try {
@@ -410,7 +423,7 @@ final class NodeConnections implements AutoCloseable {
         }
     }
 
-    /// Finds out who takes connections at an address, before anything else is sent there.
+    /// Verifies the cluster ID at an address before any other request is sent there.
     private void verifyCluster(String address, ManagedChannel channel) {
         MetadataServiceGrpc.newStub(channel)
                 .withDeadlineAfter(VERIFY_TIMEOUT_MS, TimeUnit.MILLISECONDS)
@@ -419,7 +432,8 @@ final class NodeConnections implements AutoCloseable {
                         new StreamObserver<>() {
                             @Override
                             public void onNext(GetServerInfoResponse response) {
-                                // The channel has seen whose answer it is.
+                                // NodeChannel has already checked the cluster ID in the response
+                                // headers.
                             }
 
                             @Override

@@ -22,13 +22,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// Writes batches of another log, which keep their offsets: for copies of whole topics.
+/// Writes record batches copied from another log and preserves their offsets. Used to migrate whole
+/// topics.
 ///
-/// A batch is taken where the partition ends with the offset before it, and refused otherwise, so
-/// nothing is written twice. After a failure the writer is of no more use: ask where the partition
-/// ends, and go on there with a new one.
+/// A batch is accepted only if its base offset equals the partition's log end offset, so no batch
+/// is written twice. The writer does not retry and is unusable after a failure: look up the
+/// partition's end offset and resume from there with a new writer.
 ///
-/// **Threading:** one thread.
+/// Not thread-safe.
 public final class OffsetPreservingWriter implements AutoCloseable {
 
     private final NodeConnections nodes;
@@ -42,11 +43,16 @@ public final class OffsetPreservingWriter implements AutoCloseable {
         this.timeoutNs = config.requestTimeout().toNanos();
     }
 
-    /// Sends a batch. Blocks while the node takes no more.
+    /// Sends a batch with `acks=all` without waiting for its acknowledgement. Blocks while the
+    /// stream has no flow-control credit.
     ///
-    /// @param batch one finished batch of format v2, between position and limit, of no producer; it
-    ///   may lack offsets, and may have no record. Must stay as it is until [#flush]
-    /// @throws ClientException what was sent before failed
+    /// @param partition the partition to append to
+    /// @param batch one complete v2 record batch, between the buffer's position and limit, without
+    ///   a producer ID. It may have offset gaps or no records. It is not copied and must not be
+    ///   modified until [#flush] returns.
+    /// @throws ClientException if an earlier batch failed, the batch exceeds the node's
+    ///   `grpc.max.message.bytes`, or the node is unreachable or acknowledges nothing within the
+    ///   request timeout
     public void send(TopicPartition partition, ByteBuffer batch) {
         var current = stream;
         if (current == null) {
@@ -62,9 +68,10 @@ public final class OffsetPreservingWriter implements AutoCloseable {
                         .setRecordBatch(UnsafeByteOperations.unsafeWrap(batch)));
     }
 
-    /// Waits until everything that was sent is acknowledged by all replicas in sync.
+    /// Blocks until all batches sent so far have been acknowledged by all in-sync replicas.
     ///
-    /// @throws ClientException the first failure; batches behind it may be stored or not
+    /// @throws ClientException the first failure, or a timeout; later batches may or may not have
+    ///   been stored
     public void flush() {
         var current = stream;
         if (current != null) {
@@ -72,6 +79,7 @@ public final class OffsetPreservingWriter implements AutoCloseable {
         }
     }
 
+    /// Cancels the stream without flushing. Unacknowledged batches may or may not have been stored.
     @Override
     public void close() {
         var current = stream;
@@ -101,7 +109,8 @@ public final class OffsetPreservingWriter implements AutoCloseable {
         }
     }
 
-    /// All but the sender's calls: the connection's event loop.
+    /// The writer's produce stream. The observer callbacks run on the connection's event loop, and
+    /// the other methods on the application's thread.
     private final class WriteStream
             implements ClientResponseObserver<ProduceRequest, ProduceResponse> {
 
@@ -127,7 +136,7 @@ public final class OffsetPreservingWriter implements AutoCloseable {
             }
             lock.lock();
             try {
-                // One that is larger than all the credit there is goes alone.
+                // A batch that exceeds the total credit is sent when nothing else is in flight.
                 await(() -> size <= creditBytes || ackedCount == sentCount);
                 creditBytes -= size;
                 sentCount++;
@@ -140,12 +149,13 @@ public final class OffsetPreservingWriter implements AutoCloseable {
             }
         }
 
-        /// The node would break the connection off, and could not say why.
+        /// Creates the error for an oversized message. The client checks the size because the node
+        /// would abort the stream without a usable error.
         private ClientException tooLarge(int size) {
             return new ClientException.Rejected(
                     Status.Code.RESOURCE_EXHAUSTED,
                     "MESSAGE_TOO_LARGE",
-                    "a batch of %d bytes in a message is more than %s takes: its grpc.max.message.bytes is %d"
+                    "a produce request of %d bytes is too large for %s, whose grpc.max.message.bytes is %d"
                             .formatted(size, node, maxMessageBytes),
                     Map.of("limit", String.valueOf(maxMessageBytes)),
                     Optional.empty());
@@ -176,7 +186,8 @@ public final class OffsetPreservingWriter implements AutoCloseable {
                 } else if (remainingNs <= 0) {
                     throw GrpcErrorMapper.toException(
                             Status.DEADLINE_EXCEEDED
-                                    .withDescription(node + " does not answer")
+                                    .withDescription(
+                                            node + " did not respond within the request timeout")
                                     .asRuntimeException());
                 }
             }
@@ -228,8 +239,8 @@ public final class OffsetPreservingWriter implements AutoCloseable {
             lock.lock();
             try {
                 if (failure == null) {
-                    // After a refusal, or after the writer was closed, the node is as well as
-                    // before.
+                    // A stream that ends after a rejection or after close() does not indicate a
+                    // node failure.
                     nodes.markUnreachable(node);
                 }
                 fail(GrpcErrorMapper.toException(cause));
@@ -240,7 +251,10 @@ public final class OffsetPreservingWriter implements AutoCloseable {
 
         @Override
         public void onCompleted() {
-            onError(Status.UNAVAILABLE.withDescription(node + " stops").asRuntimeException());
+            onError(
+                    Status.UNAVAILABLE
+                            .withDescription(node + " is shutting down")
+                            .asRuntimeException());
         }
 
         private void fail(ClientException cause) {

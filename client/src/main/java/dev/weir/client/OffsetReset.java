@@ -3,11 +3,13 @@ package dev.weir.client;
 
 import java.util.OptionalLong;
 
-/// What the reset of a group's offset changes in one partition.
+/// The change that an offset reset makes to a consumer group's committed offset in one partition.
 ///
-/// @param oldOffset committed before; empty: nothing was
-/// @param newOffset of the next record to read
-/// @param owner id of the member that reads the partition; empty: nobody does. While somebody does,
-///   a reset is refused
+/// @param partition the partition
+/// @param oldOffset the committed offset before the reset, or empty if there is none
+/// @param newOffset the committed offset after the reset, which is the offset of the next record to
+///   consume
+/// @param owner the ID of the member that owns the partition, or an empty string if it is
+///   unassigned. A reset is rejected while the partition has an owner.
 public record OffsetReset(
         TopicPartition partition, OptionalLong oldOffset, long newOffset, String owner) {}

@@ -13,13 +13,15 @@ import java.util.OptionalLong;
 import java.util.function.ToLongBiFunction;
 import java.util.stream.Collectors;
 
-/// Finds where a group would go on. Changes nothing. Blocks; any thread.
+/// Computes the new offsets for a consumer group offset reset, without committing them.
+///
+/// Thread-safe. Methods block on `ListOffsets` requests.
 final class OffsetResetPlanner {
 
     private final RetryingRpcClient rpc;
     private final Map<TopicPartition, GroupDescription.Partition> partitions;
 
-    /// @param partitions as the group has them now
+    /// @param partitions the group's current committed offsets and owners
     OffsetResetPlanner(RetryingRpcClient rpc, List<GroupDescription.Partition> partitions) {
         this.rpc = rpc;
         this.partitions =
@@ -29,7 +31,8 @@ final class OffsetResetPlanner {
                                         GroupDescription.Partition::partition, each -> each));
     }
 
-    /// At a position of each partition. An offset outside of the log becomes the nearest one in it.
+    /// Plans a reset of each partition to `position`. An explicit offset is clamped to the range
+    /// from the log start offset to the high watermark.
     List<OffsetReset> resetTo(Collection<TopicPartition> targets, StartPosition position) {
         return plan(
                 targets,
@@ -42,7 +45,9 @@ final class OffsetResetPlanner {
                 });
     }
 
-    /// So many records further on, or back if negative, but within the log.
+    /// Plans a shift of each committed offset by `records` (backwards if negative), clamped to the
+    /// range from the log start offset to the high watermark. A partition without a committed
+    /// offset is shifted from its log start offset.
     List<OffsetReset> shiftBy(Collection<TopicPartition> targets, long records) {
         return plan(
                 targets,

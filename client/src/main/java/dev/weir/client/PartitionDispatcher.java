@@ -15,25 +15,26 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 
-/// Hands batches to a handler: those of a partition one after the other, those of several at the
-/// same time.
+/// Dispatches fetched batches to a [RecordHandler], sequentially within each partition and
+/// concurrently across partitions.
 ///
-/// The thread that polls fills a lane for each partition; a virtual thread empties it while there
-/// is something in it. A lane that is full pauses its partition.
+/// The polling thread adds batches to a per-partition queue (a lane), and a virtual thread runs
+/// while the lane has batches. A full lane pauses its partition.
 final class PartitionDispatcher implements ProcessingProgress, AutoCloseable {
 
-    /// So many that a handler seldom waits for the thread that polls.
+    /// Large enough that a handler rarely has to wait for the polling thread.
     private static final int MAX_QUEUED_BATCHES = 4;
 
-    /// One partition. Its monitor guards what changes.
+    /// The queue and progress of one partition. Its monitor guards the mutable state.
     private static final class Lane {
         final TopicPartition partition;
         final Queue<FetchedBatch> queue = new ArrayDeque<>();
 
-        /// **Invariant:** all records below `processed` are, and `processed <= handed`.
+        /// All records below this offset have been processed. Invariant: `processedOffset <=
+        /// dispatchedOffset`.
         long processedOffset;
 
-        /// End of the last batch that came.
+        /// The end offset (exclusive) of the last batch that was added.
         long dispatchedOffset;
 
         boolean isRunning;
@@ -56,12 +57,13 @@ final class PartitionDispatcher implements ProcessingProgress, AutoCloseable {
                     Thread.ofVirtual().name("weir-handler-", 0).factory());
     private volatile @Nullable Throwable failure;
 
-    /// @param concurrency most calls of the handler at a time
-    /// @param drainTimeout how long a partition that goes to others waits for the handler
+    /// @param concurrency the maximum number of concurrent handler calls
+    /// @param drainTimeout how long to wait for running handler calls when partitions are revoked
     PartitionDispatcher(
             Reader reader, RecordHandler handler, int concurrency, Duration drainTimeout) {
         if (concurrency < 1) {
-            throw new IllegalArgumentException("concurrency " + concurrency + " < 1");
+            throw new IllegalArgumentException(
+                    "concurrency must be at least 1, but is " + concurrency);
         }
         this.reader = reader;
         this.handler = handler;
@@ -69,9 +71,9 @@ final class PartitionDispatcher implements ProcessingProgress, AutoCloseable {
         this.permits = new Semaphore(concurrency, true);
     }
 
-    /// Has partitions read on whose lanes have room.
+    /// Resumes the paused partitions whose lanes have free capacity again.
     ///
-    /// @return `false`: the handler failed, and nothing more is handled
+    /// @return `false` if the handler has failed, after which no more batches are handled
     boolean resumeDrainedLanes() {
         for (var lane = lanesToResume.poll(); lane != null; lane = lanesToResume.poll()) {
             if (lanes.get(lane.partition) == lane) {
@@ -139,8 +141,8 @@ final class PartitionDispatcher implements ProcessingProgress, AutoCloseable {
         }
     }
 
-    /// Waits for the handler to return; interrupts it if this thread is interrupted. Reading goes
-    /// on after the last record that was processed.
+    /// Waits for running handler calls to return, interrupting them if this thread is interrupted.
+    /// Then rewinds the reader to the first unprocessed record of each partition.
     @Override
     public void close() {
         for (var lane : lanes.values()) {
@@ -157,7 +159,7 @@ final class PartitionDispatcher implements ProcessingProgress, AutoCloseable {
         }
     }
 
-    /// Throws what the handler threw, if it did.
+    /// Rethrows the handler's exception, if there was one.
     void rethrowFailure() {
         if (failure instanceof RuntimeException e) {
             throw e;
@@ -184,7 +186,7 @@ final class PartitionDispatcher implements ProcessingProgress, AutoCloseable {
             try {
                 permits.acquire();
             } catch (InterruptedException ignored) {
-                return; // The run is over.
+                return; // The dispatcher is closing.
             }
             try {
                 var batch = next(lane);
@@ -214,7 +216,8 @@ final class PartitionDispatcher implements ProcessingProgress, AutoCloseable {
         }
     }
 
-    /// @return `null`: there is nothing to do, and the thread ends
+    /// Returns the lane's next batch, or `null` if the lane is empty or the handler has failed, in
+    /// which case the lane's thread exits.
     private @Nullable FetchedBatch next(Lane lane) {
         boolean shouldResume;
         FetchedBatch batch;

@@ -18,14 +18,15 @@ import java.util.OptionalLong;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
-/// One partition that a reader was assigned: where it stands, and the subscription that brings what
-/// follows. The reader's own.
+/// The fetch state of one partition assigned to a [Reader]: its position, its current subscription
+/// on a fetch stream, its retry backoff, and the batches buffered while it is paused.
+///
+/// Not thread-safe: used by the polling thread.
 final class PartitionFetchState {
 
-    /// Batches that came together and are yet to be polled.
+    /// The batches of one fetch response that have not been polled yet.
     ///
-    /// @param holdsCredit whether the node may send as many bytes again once they are polled; else
-    ///   it may already
+    /// @param holdsCredit whether their flow-control credit has yet to be returned to the node
     record CompletedFetch(
             PartitionFetchState assignment,
             FetchStreamCall stream,
@@ -47,32 +48,33 @@ final class PartitionFetchState {
     private final RetryBackoff backoff =
             RetryBackoff.forLeaders(ThreadLocalRandom.current().nextLong());
 
-    /// Of the topic that is read, not of one made anew under its name; empty: not known yet.
+    /// The ID of the topic being read, which distinguishes it from a re-created topic with the same
+    /// name. Empty until it is known.
     private ByteString topicId;
 
-    /// When the topic had that id, as a metadata offset.
+    /// The highest metadata offset at which the topic was seen with `topicId`.
     private long topicMetadataOffset;
 
-    /// Where it is subscribed; `null`: nowhere, until [#subscribeAtNs].
+    /// The stream that carries the subscription, or `null` if there is none. The next attempt is
+    /// then due at [#subscribeAtNs].
     private @Nullable FetchStreamCall stream;
 
     private int subscriptionId;
 
-    /// When something of it came last, or was last missed.
+    /// The time of the last response or the last idle timeout.
     private long lastReceivedNs = System.nanoTime();
 
-    /// Where a batch came damaged last; -1: nowhere.
+    /// The offset of the last corrupt batch received, or -1.
     private long corruptOffset = -1;
 
-    /// The leader could not be reached: another node forwards.
+    /// Whether another node forwards the subscription because the leader was unreachable.
     private boolean isForwarded;
 
     private long subscribeAtNs = System.nanoTime();
 
-    /// Whether nothing of it is wanted now.
     private boolean isPaused;
 
-    /// What came before or during a pause, in order.
+    /// The unpolled responses that arrived before or during a pause, in offset order.
     private final Deque<CompletedFetch> buffered = new ArrayDeque<>();
 
     private long bufferedBytes;
@@ -80,7 +82,7 @@ final class PartitionFetchState {
     /// @param topicId the ID of the topic to read; empty for whichever topic has the name now
     /// @param previous the state that this one replaces after a seek, if any. Its pause is carried
     ///   over, and so is its leader epoch if the topic is the same
-    /// @param rack where the reader runs; empty: leaders serve
+    /// @param rack the reader's rack, or empty to always fetch from the leader
     PartitionFetchState(
             TopicPartition partition,
             StartPosition start,
@@ -170,10 +172,11 @@ final class PartitionFetchState {
         return isRepeated;
     }
 
-    /// Puts a push aside, and lets the node send for other partitions.
+    /// Buffers a response and returns its credit, so that the node can keep sending other
+    /// partitions.
     ///
-    /// @param isFirst whether it comes before what is kept already
-    /// @return bytes that are kept now
+    /// @param isFirst whether the response precedes those already buffered
+    /// @return the number of bytes now buffered for this partition
     long buffer(CompletedFetch fetch, boolean isFirst) {
         fetch.returnCredit();
         var released =
@@ -187,7 +190,7 @@ final class PartitionFetchState {
         return bufferedBytes;
     }
 
-    /// The first push that was put aside.
+    /// Removes and returns the oldest buffered response, or `null` if there is none.
     @Nullable CompletedFetch pollBuffered() {
         var fetch = buffered.poll();
         bufferedBytes -= fetch == null ? 0 : fetch.sizeBytes;
@@ -203,12 +206,12 @@ final class PartitionFetchState {
         bufferedBytes = 0;
     }
 
-    /// Whether a subscription is missing.
+    /// Returns whether the partition has no subscription and is ready for one.
     boolean needsSubscription() {
         return stream == null && !isPaused && buffered.isEmpty();
     }
 
-    /// The subscription is over; another one is due after a while.
+    /// Clears the ended subscription and schedules a new one after a backoff.
     void scheduleRetry() {
         long nowNs = System.nanoTime();
         replica.clear(nowNs);
@@ -216,14 +219,14 @@ final class PartitionFetchState {
         subscribeAtNs = nowNs + TimeUnit.MILLISECONDS.toNanos(backoff.nextDelayMs());
     }
 
-    /// The subscription is given up for a better one, due now.
+    /// Ends the current subscription and makes a new one due immediately.
     void resubscribeNow() {
         sendUnsubscribe();
         stream = null;
         subscribeAtNs = System.nanoTime();
     }
 
-    /// A node answered as it should.
+    /// Resets the idle timer and the backoff after a successful response.
     void onSuccess() {
         lastReceivedNs = System.nanoTime();
         backoff.reset();
@@ -245,10 +248,11 @@ final class PartitionFetchState {
         }
     }
 
-    /// Goes on where reading stands, or begins.
+    /// Builds a subscription that starts at the current position, or at the start position if that
+    /// has not been resolved yet.
     ///
-    /// @param partitionCount how many the reader takes the topic to have, if it reads them all;
-    ///   else 0
+    /// @param partitionCount the topic's partition count as known to the reader if the whole topic
+    ///   is assigned, otherwise 0
     Subscribe buildSubscribe(int id, int maxPushBytes, int partitionCount) {
         subscriptionId = id;
         var position = cursor.position();

@@ -17,14 +17,16 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// Completes a node's description of a topic by what the leaders of its partitions say: a node
-/// knows the ends of what it leads itself. Blocks; any thread.
+/// Adds missing log start offsets and high watermarks to a topic description by querying the
+/// partition leaders. A node's description has offsets only for the partitions that it leads.
+///
+/// Thread-safe. Methods block.
 final class PartitionOffsetsFetcher {
 
-    /// How long leaders are waited for, all together.
+    /// The total time to wait for all leaders.
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-    /// Questions that are asked at most: each is a call of its own.
+    /// The maximum number of partitions to query, since each needs its own call.
     private static final int MAX_REQUESTS = 200;
 
     private final NodeConnections nodes;
@@ -33,7 +35,7 @@ final class PartitionOffsetsFetcher {
         this.nodes = nodes;
     }
 
-    /// The same with the offsets of every partition whose leader answers in time.
+    /// Returns the description with offsets added for each partition whose leader responds in time.
     TopicDescription withOffsets(TopicDescription topic) {
         var responses = new LinkedHashMap<Integer, ListenableFuture<ListOffsetsResponse>>();
         for (int index = 0; index < topic.getPartitionsCount(); index++) {
@@ -75,7 +77,7 @@ final class PartitionOffsetsFetcher {
                                 .setLogStartOffset(offsets.getLogStartOffset())
                                 .setHighWatermark(offsets.getHighWatermark());
                     } catch (ExecutionException | TimeoutException e) {
-                        // Left out: the leader did not answer.
+                        // The leader did not respond, so the offsets stay unset.
                         response.cancel(false);
                     } catch (InterruptedException e) {
                         Thread.currentThread().interrupt();

@@ -7,31 +7,37 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Chooses the partition of a record that names none. Called by every thread that sends, for each
-/// record: quick, and safe for many threads.
+/// Chooses the partition for a record that does not specify one.
+///
+/// Called on the sending thread for every such record, so implementations must be fast and
+/// thread-safe.
 @FunctionalInterface
 public interface Partitioner {
 
-    /// No choice: the record goes where records without a key go, to one partition until a batch's
-    /// worth went there, then to another.
+    /// The return value that leaves the choice to the producer's sticky partitioning, which sends
+    /// about one batch of records to a partition before it switches to another.
     int ANY = -1;
 
-    /// By the key's hash, as Kafka's clients do it, so that a key's records stay in order wherever
-    /// they are sent from. Without a key: [#ANY].
+    /// The default partitioner. Uses the murmur2 hash of the key, as Kafka's Java client does, so
+    /// that both clients send a key to the same partition. Returns [#ANY] for a record without a
+    /// key.
     Partitioner BY_KEY =
             (record, partitionCount) -> {
                 var key = record.key();
                 return key == null ? ANY : Murmur2.partition(key, partitionCount);
             };
 
-    /// The partition for a record.
+    /// Returns the partition for a record.
     ///
-    /// @param partitionCount of the record's topic, at least 1; it may grow
-    /// @return from 0, below `partitionCount`; or [#ANY]
+    /// @param record the record to send
+    /// @param partitionCount the topic's current number of partitions, at least 1; it can change
+    ///   between calls
+    /// @return a partition from 0 (inclusive) to `partitionCount` (exclusive), or [#ANY]
     int partition(ProducerRecord record, int partitionCount);
 
-    /// Each record of a topic to the next partition, whatever its key: evenest, at the price of
-    /// smaller batches and of the order of keys.
+    /// Returns a partitioner that cycles through each topic's partitions record by record, ignoring
+    /// keys. It gives the most even distribution, at the cost of smaller batches and of per-key
+    /// ordering.
     static Partitioner roundRobin() {
         Map<String, AtomicInteger> counters = new ConcurrentHashMap<>();
         return (record, partitionCount) ->

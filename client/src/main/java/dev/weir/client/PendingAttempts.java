@@ -6,11 +6,13 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/// What a client's calls and subscriptions wait for: what the last attempt of each failed with, as
-/// long as it goes on trying. Any thread.
+/// Tracks a client's outstanding requests and subscriptions, with the last error of each one that
+/// is being retried, so that the client can report why it is not making progress.
+///
+/// Thread-safe.
 final class PendingAttempts {
 
-    /// A node may take its time; from here on it is what somebody waits for.
+    /// An attempt that has been outstanding for longer than this is reported as a failure.
     private static final long SLOW_NS = TimeUnit.SECONDS.toNanos(1);
 
     private record Attempt(String node, long startNs) {}
@@ -18,24 +20,25 @@ final class PendingAttempts {
     private final Map<Object, ClientException> failures = new ConcurrentHashMap<>();
     private final Map<Object, Attempt> attempts = new ConcurrentHashMap<>();
 
-    /// Somebody asks a node.
+    /// Records the start of an attempt on `node` for the operation identified by `key`.
     void begin(Object key, String node) {
         attempts.put(key, new Attempt(node, System.nanoTime()));
     }
 
-    /// An attempt failed, and there will be another.
+    /// Records a failed attempt that will be retried.
     void onFailure(Object key, ClientException failure) {
         attempts.remove(key);
         failures.put(key, failure);
     }
 
-    /// Somebody has what it waited for, or gave up.
+    /// Removes an operation that has completed or was abandoned.
     void end(Object key) {
         attempts.remove(key);
         failures.remove(key);
     }
 
-    /// One of them; a failure before a node that only takes long.
+    /// Returns the last error of an arbitrary operation that is being retried, otherwise an error
+    /// for a slow attempt, otherwise empty.
     Optional<ClientException> anyFailure() {
         var failure = failures.values().stream().findFirst();
         long nowNs = System.nanoTime();
@@ -47,6 +50,6 @@ final class PendingAttempts {
                         .map(
                                 attempt ->
                                         new ClientException.Unreachable(
-                                                attempt.node() + " has not answered yet", null));
+                                                attempt.node() + " has not responded yet", null));
     }
 }

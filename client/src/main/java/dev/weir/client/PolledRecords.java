@@ -8,16 +8,18 @@ import java.util.NoSuchElementException;
 import java.util.OptionalLong;
 import java.util.RandomAccess;
 
-/// The records of one poll, which notice when the program leaves its loop over them early: an
-/// exception, as a rule, and what comes after it was never looked at.
+/// The list of records returned by one poll. It tracks how far the application has iterated, so
+/// that the consumer can detect a loop that exited early, usually through an exception, and left
+/// records unprocessed.
 final class PolledRecords extends AbstractList<ConsumerRecord> implements RandomAccess {
 
     private final List<ConsumerRecord> records;
 
-    /// Index of the record that a loop has in hand; -1: there is no loop, or it went to the end.
+    /// The index of the record last returned by an iterator, or -1 if no iteration has started or
+    /// the last one finished.
     private int currentIndex = -1;
 
-    /// @param records of one partition, at least one
+    /// @param records at least one record, all from the same partition
     PolledRecords(List<ConsumerRecord> records) {
         this.records = records;
     }
@@ -26,7 +28,8 @@ final class PolledRecords extends AbstractList<ConsumerRecord> implements Random
         return records.getFirst().partition();
     }
 
-    /// Offset of the record at which the last loop was left; empty if there is none.
+    /// Returns the offset of the record at which the last iteration stopped early, or empty if none
+    /// did.
     OptionalLong interruptedOffset() {
         return currentIndex < 0
                 ? OptionalLong.empty()

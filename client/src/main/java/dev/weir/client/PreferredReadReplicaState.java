@@ -11,51 +11,55 @@ import org.jspecify.annotations.Nullable;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
-/// From which replica a partition is read: the leader, or one in the reader's rack that the leader
-/// has named. When that one does not serve, the leader does, for a while, whatever is nearer: so
-/// the two never send a reader to and fro.
+/// Tracks whether a partition is fetched from its leader or from the preferred read replica that
+/// the leader selected in the reader's rack (as in KIP-392).
 ///
-/// The reader's own. Times are monotonic, in nanoseconds.
+/// If that replica fails, the reader falls back to the leader and omits its rack for a backoff
+/// period. This prevents the two nodes from redirecting the reader back and forth.
+///
+/// Not thread-safe: used by the polling thread. Times are `System.nanoTime()` values.
 final class PreferredReadReplicaState {
 
     private final String rack;
 
-    /// Reading from farther away costs little, and two nodes that disagree agree soon.
+    /// The backoff can be long, because fetching from the leader costs little and nodes with
+    /// different metadata soon converge.
     private final RetryBackoff backoff =
             new RetryBackoff(1_000, 300_000, ThreadLocalRandom.current().nextLong());
 
     private @Nullable PreferredReadReplica preferred;
 
-    /// When the leader may be told the rack.
+    /// The earliest time at which a subscription may include the rack.
     private long requestAtNs;
 
-    /// The subscription told it.
+    /// Whether the current subscription included the rack.
     private boolean isRequested;
 
-    /// @param rack where the reader runs; empty: leaders serve
+    /// @param rack the reader's rack, or empty to always fetch from the leader
     PreferredReadReplicaState(String rack, long nowNs) {
         this.rack = rack;
         this.requestAtNs = nowNs;
     }
 
-    /// Where the replica is that the leader named; empty: the leader is to serve.
+    /// Returns the address of the preferred read replica, or an empty string to fetch from the
+    /// leader.
     String address() {
         return preferred == null ? "" : preferred.getAddress();
     }
 
-    /// The leader has named a replica.
+    /// Switches to the replica that the leader selected.
     void setPreferred(PreferredReadReplica replica) {
         preferred = replica;
     }
 
-    /// The replica answered as it should.
+    /// Resets the backoff after a successful response from the preferred replica.
     void onSuccess() {
         if (preferred != null) {
             backoff.reset();
         }
     }
 
-    /// Who served does so no more: the leader is next.
+    /// Falls back to the leader and starts the backoff, if a preferred replica was in use.
     void clear(long nowNs) {
         if (preferred != null) {
             preferred = null;
@@ -63,12 +67,13 @@ final class PreferredReadReplicaState {
         }
     }
 
-    /// Whether the leader serves without knowing the rack, and has done so for long enough.
+    /// Returns whether to resubscribe with the rack: the current subscription to the leader omitted
+    /// it, and the backoff has expired.
     boolean shouldRequest(long nowNs) {
         return !rack.isEmpty() && preferred == null && !isRequested && nowNs - requestAtNs >= 0;
     }
 
-    /// Says in a subscription what is wanted of the node.
+    /// Sets the `rack` and `from_follower` fields of a subscription.
     void addTo(Subscribe.Builder subscribe, long nowNs) {
         isRequested = !rack.isEmpty() && preferred == null && nowNs - requestAtNs >= 0;
         if (isRequested) {
@@ -77,7 +82,7 @@ final class PreferredReadReplicaState {
         subscribe.setFromFollower(preferred != null);
     }
 
-    /// Whether the replica that was named has fallen out of step since.
+    /// Returns whether the preferred replica has left the ISR.
     boolean isOutOfSync(PartitionDescription partition) {
         return preferred != null && !partition.getIsrList().contains(preferred.getNodeId());
     }

@@ -4,17 +4,19 @@ package dev.weir.client;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/// How far a program is with what a consumer reads. Called by the thread that polls.
+/// Reports how far the application has processed each partition, which determines the offsets that
+/// a consumer can commit. Called by the polling thread.
 @FunctionalInterface
 interface ProcessingProgress {
 
-    /// Offset of the first record that may not be processed yet; empty while nobody knows where
-    /// reading begins.
+    /// Returns the offset of the first record that may still be unprocessed, or empty if the start
+    /// position has not been resolved yet.
     OptionalLong processedOffset(TopicPartition partition);
 
-    /// These go to others: begins with nothing more of them, and waits for what has begun.
+    /// Discards the queued records of partitions that are being revoked, and waits for processing
+    /// that has already started.
     default void drain(Set<TopicPartition> partitions) {}
 
-    /// A partition is no longer read.
+    /// Removes the state of a partition that is no longer assigned.
     default void remove(TopicPartition partition) {}
 }

@@ -9,14 +9,15 @@ import java.time.Duration;
 import java.util.OptionalInt;
 import java.util.regex.Pattern;
 
-/// Answers to produce requests, as the core takes them. Stateless.
+/// Converts a gRPC produce response into a [ProduceAttemptResult], classifying errors as retriable
+/// or fatal. Stateless.
 final class ProduceResponseParser {
 
     private static final Pattern EPOCH = Pattern.compile("[0-9]{1,9}");
 
     private ProduceResponseParser() {}
 
-    /// What an answer about a request says.
+    /// Parses a response that contains a receipt or an error.
     static ProduceAttemptResult parse(ProduceResponse response) {
         if (!response.hasError() || GrpcErrorMapper.isOk(response.getError())) {
             var receipt = response.getReceipts(0);
@@ -37,8 +38,8 @@ final class ProduceResponseParser {
             case "OUT_OF_ORDER_SEQUENCE", "UNKNOWN_PRODUCER_ID" ->
                     new ProduceAttemptResult.OutOfSequence(failure);
             case "PRODUCER_FENCED" -> new ProduceAttemptResult.Fenced(failure);
-            // A leader whose metadata is a moment behind does not know a new topic yet; whether it
-            // is there at all is said by who is asked for leaders.
+            // A leader with slightly stale metadata may not have a new topic yet. The following
+            // leader lookup determines whether the topic exists.
             case "NOT_LEADER",
                     "FENCED_LEADER_EPOCH",
                     "UNKNOWN_TOPIC_ID",
@@ -52,7 +53,7 @@ final class ProduceResponseParser {
         };
     }
 
-    /// The epoch that a node knows which refused because it does not lead.
+    /// Returns the leader epoch reported in a wrong-leader error, or empty if the result has none.
     static OptionalInt wrongLeaderEpoch(ProduceAttemptResult outcome) {
         if (outcome instanceof ProduceAttemptResult.Retry retry
                 && retry.isWrongNode()

@@ -18,28 +18,31 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 
-/// Sends records. Any number of threads may send; records that one thread sends to one partition
-/// are stored in that order, through retries, several requests in flight and reconnects.
+/// Publishes records to topics asynchronously, with batching and retries. Created by [WeirClient].
 ///
-/// A record is copied when it is sent. It is delivered when its future or callback says so, at the
-/// level that [ProducerConfig#acks] asks for.
+/// Thread-safe. Records that one thread sends to one partition are stored in that order, even with
+/// retries, multiple requests in flight and reconnects.
 ///
-/// The sending thread encodes the record straight into its partition's batch, under that
-/// partition's lock; the thread of the producer's connections takes whole batches from there. So a
-/// record costs no hand-over between threads, only a batch does, and the lock is held for one copy.
+/// `send` copies the record. The record is delivered, at the level set by [ProducerConfig#acks],
+/// when its future or callback completes successfully. Callbacks run on the producer's sender
+/// thread and must not block.
+///
+/// The calling thread encodes each record directly into its partition's open batch, under the
+/// partition's lock, and the sender thread takes whole batches. There is therefore one thread
+/// handoff per batch instead of per record, and the lock is held only for one copy.
 public final class Producer implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Producer.class);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration REFRESH_TIMEOUT = Duration.ofSeconds(1);
     private static final int MAX_IN_FLIGHT = 5;
-    // Without sequences only one request at a time keeps the order through a retry.
+    // Without sequence numbers, a retry preserves order only if a single request is in flight.
     private static final int MAX_IN_FLIGHT_NON_IDEMPOTENT = 1;
 
     private final ProducerConfig config;
     private final RetryingRpcClient rpc;
 
-    /// For questions that can do without an answer.
+    /// Has a short timeout, for best-effort metadata refreshes.
     private final RetryingRpcClient refreshRpc;
 
     private final BufferPool bufferPool;
@@ -53,7 +56,7 @@ public final class Producer implements AutoCloseable {
     private final Runnable removeCloseListener;
     private volatile boolean isClosed;
 
-    /// @param connections the producer's from here on
+    /// @param connections owned by the producer, which closes them
     Producer(ProducerConfig config, ConnectionConfig connection, ProducerConnections connections) {
         var nodes = connections.nodes();
         this.config = config;
@@ -92,24 +95,29 @@ public final class Producer implements AutoCloseable {
                 connections.client().addCloseListener(() -> close(Duration.ZERO));
     }
 
-    /// Sends a record.
+    /// Sends a record asynchronously.
     ///
-    /// Blocks while the producer's memory is full or the topic is not known yet, at most for
-    /// `maxBlock`. The first record of a partition above [ProducerConfig#MAX_BATCH_BYTES] also
-    /// waits for the size limits of the topic and its leader.
+    /// Blocks for up to [ProducerConfig#maxBlock] while the buffer memory is exhausted or the
+    /// topic's metadata is being fetched. The first record of a partition that exceeds
+    /// [ProducerConfig#MAX_BATCH_BYTES] also waits for the size limits of the topic and its leader.
     ///
-    /// @return fails with a [ClientException]
-    /// @throws ClientException if the record was not taken: `BufferExhausted`, `RecordTooLarge`,
-    ///   `Closed`, or why the topic or partition cannot be found
+    /// @return a future that completes with the record's [Receipt], or fails with a
+    ///   [ClientException]
+    /// @throws ClientException if the record was not accepted: `BufferExhausted`, `RecordTooLarge`,
+    ///   `Closed`, or the error from looking up the topic or partition
+    /// @throws IllegalStateException if called from a callback and the topic's metadata must be
+    ///   fetched
     public CompletableFuture<Receipt> send(ProducerRecord record) {
         var future = new ReceiptFuture();
         send(record, future);
         return future;
     }
 
-    /// Sends a record and tells a callback, which costs less than a future.
+    /// Sends a record asynchronously and reports the result to `callback`. This is cheaper than
+    /// [#send(ProducerRecord)] and blocks under the same conditions.
     ///
-    /// @throws ClientException as the other form
+    /// @throws ClientException if the record was not accepted, as for [#send(ProducerRecord)]; the
+    ///   callback is then not called
     public void send(ProducerRecord record, SendCallback callback) {
         if (isClosed) {
             throw new ClientException.Closed("the producer is closed");
@@ -123,23 +131,26 @@ public final class Producer implements AutoCloseable {
             partition = partitionOf(record);
         }
         if (isClosed) {
-            // Closed while this record was on its way in: the loop may have looked here for the
-            // last time before.
+            // The producer was closed during this call, so the sender loop may have exited without
+            // seeing the record.
             sender.awaitTermination(CLOSE_TIMEOUT.toNanos());
             sender.failRemaining(partition, new ClientException.Closed("the producer is closed"));
         }
     }
 
-    /// Takes a record whose partition is gone, in a turn: nothing is waited for.
+    /// Appends a record whose original partition no longer exists. Runs on the sender loop and
+    /// never waits.
     ///
-    /// @throws ClientException if it cannot be taken now
+    /// @return `false` if no partition is available for the record
+    /// @throws ClientException if the record cannot be accepted immediately
     private boolean tryAppendDisplaced(
             ProducerRecord record, long timestampMs, SendCallback callback) {
         var partition = topic(record.topic()).partitionOf(record);
         return partition != null && append(partition, record, timestampMs, callback);
     }
 
-    /// @return `false`: the partition is retired
+    /// Appends a record to the partition's open batch, or to a new one. Returns `false` if the
+    /// partition is retired.
     private boolean append(
             ProducerTopicState.Partition partition,
             ProducerRecord record,
@@ -171,20 +182,27 @@ public final class Producer implements AutoCloseable {
         return true;
     }
 
-    /// Sends what lingers and waits until every record sent before has been delivered or has
-    /// failed; with `acks=none`, until the nodes have it.
+    /// Sends all buffered records without lingering, and blocks until every record sent before this
+    /// call has been delivered or has failed. With `acks=none`, blocks until the nodes have
+    /// received the records.
     ///
-    /// @return `false` if the timeout came first
+    /// @param timeout the maximum time to wait
+    /// @return `false` if the timeout expired first
+    /// @throws IllegalStateException if called from a callback
     public boolean flush(Duration timeout) {
         if (sender.isSenderThread()) {
-            throw new IllegalStateException("flush in a callback would wait for itself");
+            throw new IllegalStateException(
+                    "flush() cannot be called from a producer callback, because it would deadlock");
         }
         return flushBarrier.await(System.nanoTime() + timeout.toNanos(), sender::wake);
     }
 
-    /// Takes no more records, waits for those sent before, and fails what is left with `Closed`.
+    /// Stops accepting records, flushes, and closes the producer. Records that are still pending
+    /// after the timeout fail with [ClientException.Closed] and may or may not have been stored. A
+    /// call from a callback does not flush.
     ///
-    /// @return `false` if something was left
+    /// @param timeout the maximum time to wait for pending records
+    /// @return whether the flush completed
     public boolean close(Duration timeout) {
         isClosed = true;
         removeReachableListener.run();
@@ -197,7 +215,8 @@ public final class Producer implements AutoCloseable {
                         "the producer was closed before the record was acknowledged"));
         sender.awaitTermination(CLOSE_TIMEOUT.toNanos());
         if (sender.isSenderThread()) {
-            // In a callback: the connections end on this thread, which must not wait for them.
+            // Called from a callback. The connections shut down on this thread, so it must not wait
+            // for them.
             var unused = Thread.ofVirtual().name("weir-producer-close").start(connections::close);
         } else {
             connections.close();
@@ -205,20 +224,20 @@ public final class Producer implements AutoCloseable {
         return isFlushed;
     }
 
-    /// Waits for up to 30 s.
+    /// Closes the producer as [#close(Duration)] does, with a timeout of 30 seconds.
     @Override
     public void close() {
         close(CLOSE_TIMEOUT);
     }
 
-    /// Why records wait for their answers: what the last attempt to store some of them failed with.
-    /// The producer goes on trying; this is for whoever wonders meanwhile. Empty if nothing failed
-    /// since their partitions' last answer, also while a node takes its time. Any thread.
+    /// Returns the error from the last failed attempt for records that are still being retried, to
+    /// help diagnose a stalled producer. Returns empty if no attempt has failed since those
+    /// partitions were last acknowledged, including when a node is only slow.
     public Optional<ClientException> lastFailure() {
         return Optional.ofNullable(sender.lastFailure());
     }
 
-    /// Memory of records without an answer, in bytes.
+    /// Returns the buffer memory held by unacknowledged records, in bytes.
     long usedMemoryBytes() {
         return bufferPool.usedBytes();
     }
@@ -227,10 +246,10 @@ public final class Producer implements AutoCloseable {
         return sender.stats();
     }
 
-    /// The slow way: the batch needs memory, which is taken without the partition's lock if it has
-    /// to be waited for.
+    /// Appends a record that needs a new buffer (the slow path). The partition's lock is not held
+    /// while waiting for memory.
     ///
-    /// @return `false`: the partition is retired
+    /// @return `false` if the partition is retired
     private boolean appendWithMemory(
             ProducerTopicState.Partition partition,
             ProducerRecord record,
@@ -314,22 +333,23 @@ public final class Producer implements AutoCloseable {
     private byte[] waitForMemory(int requiredBytes, long deadlineNs) {
         if (sender.isSenderThread()) {
             throw new ClientException.BufferExhausted(
-                    "memory is full, and a callback cannot wait for it");
+                    "the producer's buffer memory is exhausted, and send() cannot block in a"
+                            + " callback");
         }
         sender.wake();
         var buffer = bufferPool.allocate(requiredBytes, deadlineNs);
         if (buffer == null) {
             var failure = sender.lastFailure();
             throw new ClientException.BufferExhausted(
-                    "no "
+                    "failed to allocate "
                             + requiredBytes
-                            + " bytes within "
+                            + " bytes of producer buffer memory within "
                             + config.maxBlock().toMillis()
                             + " ms; "
                             + bufferPool.usedBytes()
                             + " of "
                             + config.bufferMemoryBytes()
-                            + " bytes wait for answers"
+                            + " bytes are held by unacknowledged records"
                             + SenderLoop.describeLastAttempt(failure),
                     failure);
         }
@@ -340,7 +360,8 @@ public final class Producer implements AutoCloseable {
         return buffer;
     }
 
-    /// Gives a partition's lock back, and has the turns come if they wanted it meanwhile.
+    /// Releases a partition's lock, and wakes the sender loop if it skipped the partition while the
+    /// lock was held.
     private void unlock(ProducerTopicState.Partition partition) {
         partition.lock.unlock();
         if (partition.wasSkipped) {
@@ -354,8 +375,8 @@ public final class Producer implements AutoCloseable {
         try {
             if (partition.isActive) {
                 if (partition.isAwaited) {
-                    // A batch may have become full just now, which is sooner than the loop expects
-                    // one.
+                    // A batch may have just filled up, before the linger deadline that the loop is
+                    // waiting for.
                     sender.wake();
                 }
                 return;
@@ -376,7 +397,7 @@ public final class Producer implements AutoCloseable {
         }
         var partition = topic.partitionOf(record);
         if (partition == null) {
-            // The topic may have grown since it was last looked at.
+            // Partitions may have been added since the last metadata lookup.
             partition = describe(record.topic()).partitionOf(record);
         }
         if (partition == null) {
@@ -390,29 +411,33 @@ public final class Producer implements AutoCloseable {
         return partition;
     }
 
-    /// After a silence in which no node could say that the topic has changed: else this record
-    /// would be placed by an old number of partitions. Not while others wait for answers, which
-    /// bring the news.
+    /// Refreshes the partition count after a period without partition count notifications, so that
+    /// the next record is not partitioned by a stale count. Skipped while records are pending,
+    /// because their responses carry any change.
     private void refreshPartitionCount(ProducerTopicState topic, String name) {
         boolean isIdle = bufferPool.usedBytes() == 0 && !sender.isSenderThread();
         if (isIdle && topic.isStale.compareAndSet(true, false)) {
             try {
-                // Only for the number: who leads is said by who is asked for it when a node is
-                // back,
-                // and this answer may be older.
+                // Use only the partition count. Leaders are looked up when a node becomes reachable
+                // again, and this response may be older than that lookup.
                 updatePartitionCount(
                         ProtoConverter.partitionCount(
                                 refreshRpc.query(
                                         channel -> refreshRpc.describeTopic(channel, name))));
             } catch (ClientException e) {
-                LOG.debug("{} is taken to have the partitions that it had", name, e);
+                LOG.debug(
+                        "Failed to refresh the metadata of topic {}; using the cached partition"
+                                + " count",
+                        name,
+                        e);
             }
         }
     }
 
     private ProducerTopicState describe(String name) {
         if (sender.isSenderThread()) {
-            throw new IllegalStateException("a callback cannot wait for a topic's metadata");
+            throw new IllegalStateException(
+                    "send() cannot wait for topic metadata in a producer callback");
         }
         var response = rpc.query(channel -> rpc.describeTopic(channel, name));
         if (response.getTopic().getPartitionsCount() == 0) {
@@ -447,7 +472,7 @@ public final class Producer implements AutoCloseable {
         return duration.compareTo(Duration.ofMillis(1)) < 0 ? Duration.ofMillis(1) : duration;
     }
 
-    /// What is learnt of topics while records are sent.
+    /// Applies the topic changes that the transport reports.
     private final class TopicListener implements GrpcProducerTransport.Listener {
 
         @Override
@@ -492,7 +517,7 @@ public final class Producer implements AutoCloseable {
         }
     }
 
-    /// Future and callback in one object.
+    /// A future that is also the callback, which saves an allocation per record.
     private static final class ReceiptFuture extends CompletableFuture<Receipt>
             implements SendCallback {
 

@@ -5,19 +5,23 @@ import dev.weir.record.Compression;
 
 import java.time.Duration;
 
-/// How a producer sends. Begin with [#DEFAULT].
+/// The immutable configuration of a [Producer]. Start from [#DEFAULT] and change values with the
+/// `with...` methods.
 ///
-/// @param acks when a record counts as delivered
-/// @param idempotent whether retries are recognised by the server, so that none stores twice or out
-///   of order; without it delivery is at least once. Must be `false` with [Acks#NONE].
-/// @param compression codec of the batches
-/// @param linger how long a batch waits for more records
-/// @param batchBytes size at which a batch is sent without lingering, header included,
-///   uncompressed; at most [#MAX_BATCH_BYTES]. A larger record gets a batch of its own.
-/// @param bufferMemoryBytes all buffers of records not yet answered
-/// @param maxBlock how long sending may wait for memory or for a topic's metadata
-/// @param deliveryTimeout from sending to the answer, all retries included
-/// @param partitioner chooses partitions for records that name none
+/// @param acks the acknowledgement that is required for a record to count as delivered
+/// @param idempotent whether batches carry sequence numbers, so that retries cannot duplicate or
+///   reorder records; without it, delivery is at least once. Must be `false` with [Acks#NONE].
+/// @param compression the compression codec for batches
+/// @param linger how long a batch waits for more records before it is sent (Kafka's `linger.ms`)
+/// @param batchBytes the uncompressed size, including the header, at which a batch is sent without
+///   lingering; from 1024 to [#MAX_BATCH_BYTES], inclusive. A larger record gets its own batch.
+/// @param bufferMemoryBytes the total memory for unacknowledged records (Kafka's `buffer.memory`);
+///   at least [#MAX_BATCH_BYTES]
+/// @param maxBlock how long `send` may block for buffer memory or topic metadata (Kafka's
+///   `max.block.ms`)
+/// @param deliveryTimeout the time limit from `send` to the acknowledgement, including all retries
+///   (Kafka's `delivery.timeout.ms`); must be longer than `linger`
+/// @param partitioner chooses the partition for records that do not specify one
 public record ProducerConfig(
         Acks acks,
         boolean idempotent,
@@ -30,10 +34,12 @@ public record ProducerConfig(
         Partitioner partitioner) {
 
     /// The upper bound of `batchBytes`. A single larger record is sent if the topic's
-    /// `max.message.bytes`, the nodes' `grpc.max.message.bytes` and `memoryBytes` allow it.
+    /// `max.message.bytes`, the nodes' `grpc.max.message.bytes` and `bufferMemoryBytes` allow it.
     public static final int MAX_BATCH_BYTES = 1024 * 1024 - 4 * 1024;
 
-    /// All, idempotent, uncompressed, 5 ms, 256 KiB, 32 MiB, 60 s, 2 min, by key.
+    /// The defaults: [Acks#ALL], idempotent, no compression, 5 ms linger, 256 KiB batches, 32 MiB
+    /// of buffer memory, 60 seconds `maxBlock`, a delivery timeout of 2 minutes, and
+    /// [Partitioner#BY_KEY].
     public static final ProducerConfig DEFAULT =
             new ProducerConfig(
                     Acks.ALL,
@@ -46,28 +52,38 @@ public record ProducerConfig(
                     Duration.ofMinutes(2),
                     Partitioner.BY_KEY);
 
-    /// Refuses values that contradict each other.
+    /// Validates the configuration.
+    ///
+    /// @throws IllegalArgumentException if a value is out of range or conflicts with another
     public ProducerConfig {
         if (batchBytes < 1024 || batchBytes > MAX_BATCH_BYTES) {
             throw new IllegalArgumentException(
-                    "batchBytes " + batchBytes + " is not in 1024.." + MAX_BATCH_BYTES);
+                    "batchBytes must be between 1024 and "
+                            + MAX_BATCH_BYTES
+                            + ", but is "
+                            + batchBytes);
         }
         if (bufferMemoryBytes < MAX_BATCH_BYTES) {
             throw new IllegalArgumentException(
-                    "memoryBytes " + bufferMemoryBytes + " < " + MAX_BATCH_BYTES);
+                    "bufferMemoryBytes must be at least "
+                            + MAX_BATCH_BYTES
+                            + ", but is "
+                            + bufferMemoryBytes);
         }
         if (idempotent && acks == Acks.NONE) {
-            throw new IllegalArgumentException("acks=none is never idempotent");
+            throw new IllegalArgumentException("an idempotent producer cannot use acks=none");
         }
         if (linger.isNegative()
                 || maxBlock.isNegative()
                 || deliveryTimeout.compareTo(linger) <= 0) {
             throw new IllegalArgumentException(
-                    "deliveryTimeout must be longer than linger, nothing negative");
+                    "linger and maxBlock must not be negative, and deliveryTimeout must be longer"
+                            + " than linger");
         }
     }
 
-    /// The same with other acks; idempotent unless they are [Acks#NONE].
+    /// Returns a copy with the given `acks`. Also resets `idempotent`: to `false` for [Acks#NONE],
+    /// otherwise to `true`.
     public ProducerConfig withAcks(Acks newAcks) {
         return new ProducerConfig(
                 newAcks,
@@ -81,7 +97,8 @@ public record ProducerConfig(
                 partitioner);
     }
 
-    /// The same with or without duplicate detection.
+    /// Returns a copy with idempotence enabled or disabled. Call this after [#withAcks], which
+    /// resets it.
     public ProducerConfig withIdempotent(boolean newIdempotent) {
         return new ProducerConfig(
                 acks,
@@ -95,7 +112,7 @@ public record ProducerConfig(
                 partitioner);
     }
 
-    /// The same with another codec.
+    /// Returns a copy with the given compression codec.
     public ProducerConfig withCompression(Compression newCompression) {
         return new ProducerConfig(
                 acks,
@@ -109,7 +126,7 @@ public record ProducerConfig(
                 partitioner);
     }
 
-    /// The same, where batches wait so long for more records.
+    /// Returns a copy with the given linger time.
     public ProducerConfig withLinger(Duration newLinger) {
         return new ProducerConfig(
                 acks,
@@ -123,7 +140,7 @@ public record ProducerConfig(
                 partitioner);
     }
 
-    /// The same with another batch size.
+    /// Returns a copy with the given batch size, in bytes.
     public ProducerConfig withBatchBytes(int newBatchBytes) {
         return new ProducerConfig(
                 acks,
@@ -137,7 +154,7 @@ public record ProducerConfig(
                 partitioner);
     }
 
-    /// The same with another bound of memory.
+    /// Returns a copy with the given buffer memory limit, in bytes.
     public ProducerConfig withBufferMemoryBytes(long newBufferMemoryBytes) {
         return new ProducerConfig(
                 acks,
@@ -151,7 +168,7 @@ public record ProducerConfig(
                 partitioner);
     }
 
-    /// The same, where sending may wait so long.
+    /// Returns a copy with the given limit on how long `send` blocks.
     public ProducerConfig withMaxBlock(Duration newMaxBlock) {
         return new ProducerConfig(
                 acks,
@@ -165,7 +182,7 @@ public record ProducerConfig(
                 partitioner);
     }
 
-    /// The same with another delivery timeout.
+    /// Returns a copy with the given delivery timeout.
     public ProducerConfig withDeliveryTimeout(Duration newDeliveryTimeout) {
         return new ProducerConfig(
                 acks,
@@ -179,7 +196,7 @@ public record ProducerConfig(
                 partitioner);
     }
 
-    /// The same with another choice of partitions.
+    /// Returns a copy with the given partitioner.
     public ProducerConfig withPartitioner(Partitioner newPartitioner) {
         return new ProducerConfig(
                 acks,

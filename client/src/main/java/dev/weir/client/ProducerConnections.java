@@ -4,15 +4,16 @@ package dev.weir.client;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 
-/// What a producer sends over, and the one thread that does its work.
+/// The connections that a producer uses and the single thread that runs its sender loop.
 ///
-/// Where the client makes its connections itself, a producer has its own, and their thread is the
-/// producer's: a callback that blocks holds up nobody else.
+/// Unless the application supplies the channels, each producer has dedicated connections and uses
+/// their event loop as its sender thread. A blocking callback therefore delays only that producer.
 ///
-/// @param client the client's connections
-/// @param nodes the producer's, or the client's
-/// @param executor serves the producer's connections
-/// @param onClose gives back what is the producer's own; may wait for connections to end
+/// @param client the client's shared connections
+/// @param nodes the connections to send on, either dedicated or the same as `client`
+/// @param executor runs the sender loop
+/// @param onClose releases the resources that the producer owns; may block until connections have
+///   closed
 record ProducerConnections(
         NodeConnections client,
         NodeConnections nodes,
@@ -22,7 +23,7 @@ record ProducerConnections(
 
     private static final String THREAD_NAME = "weir-producer";
 
-    /// Connections of the producer's own.
+    /// Creates connections and an event loop for the exclusive use of one producer.
     static ProducerConnections dedicated(ConnectionConfig config, NodeConnections client) {
         var channels = new NettyChannelFactory(config, THREAD_NAME);
         var nodes = client.withChannelFactory(channels::open);
@@ -36,7 +37,7 @@ record ProducerConnections(
                 });
     }
 
-    /// The client's connections, which somebody else serves.
+    /// Uses the client's connections, with a separate thread for the sender loop.
     static ProducerConnections shared(NodeConnections client) {
         var executor =
                 Executors.newSingleThreadScheduledExecutor(

@@ -8,14 +8,17 @@ import org.jspecify.annotations.Nullable;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/// A record to send. The arrays are copied when it is sent, not here.
+/// A record to send with a [Producer]. The key and value arrays are not copied until `send` is
+/// called, and can be reused after it returns.
 ///
-/// @param partition `null`: chosen by the key's hash, or without a key by the producer
-/// @param key `null`: none
-/// @param value `null`: none (a tombstone in a compacted topic)
-/// @param headers in this order
-/// @param timestampMs milliseconds since the Unix epoch; `null`: the time of sending
-@SuppressWarnings("ArrayRecordComponent") // a copy of every value would double the cost of sending
+/// @param topic the topic name
+/// @param partition the partition, or `null` to let the producer's [Partitioner] choose
+/// @param key the key, or `null` for none
+/// @param value the value, or `null` for none (a tombstone in a compacted topic)
+/// @param headers the headers, in the order in which they are stored
+/// @param timestampMs the timestamp in milliseconds since the Unix epoch, or `null` for the time of
+///   the `send` call
+@SuppressWarnings("ArrayRecordComponent") // A defensive copy would double the cost of sending.
 public record ProducerRecord(
         String topic,
         @Nullable Integer partition,
@@ -24,17 +27,17 @@ public record ProducerRecord(
         List<RecordHeader> headers,
         @Nullable Long timestampMs) {
 
-    /// A record without headers, stamped when it is sent.
+    /// Returns a record without an explicit partition, headers or timestamp.
     public static ProducerRecord of(String topic, byte @Nullable [] key, byte @Nullable [] value) {
         return new ProducerRecord(topic, null, key, value, List.of(), null);
     }
 
-    /// A text record without a key.
+    /// Returns a record with a UTF-8 encoded value and no key.
     public static ProducerRecord ofUtf8(String topic, String value) {
         return of(topic, null, value.getBytes(StandardCharsets.UTF_8));
     }
 
-    /// The same record for one partition.
+    /// Returns a copy that is sent to the given partition.
     public ProducerRecord withPartition(int newPartition) {
         return new ProducerRecord(topic, newPartition, key, value, headers, timestampMs);
     }

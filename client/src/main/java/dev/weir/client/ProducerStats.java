@@ -5,14 +5,15 @@ import dev.weir.client.core.ProducerBatch;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/// What became of a producer's batches. Counted once a batch; any thread reads.
+/// Counters for the records, bytes and batches that a producer has delivered or failed to deliver.
+/// Updated once per batch. Thread-safe.
 final class ProducerStats {
 
     final LongAdder deliveredRecords = new LongAdder();
     final LongAdder deliveredBytes = new LongAdder();
     final LongAdder deliveredBatches = new LongAdder();
 
-    /// From a batch's first record to its answer, over all of them.
+    /// The time from batch creation to acknowledgement, summed over all delivered batches.
     final LongAdder deliveryNs = new LongAdder();
 
     final LongAdder failedRecords = new LongAdder();

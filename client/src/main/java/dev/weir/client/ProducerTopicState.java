@@ -12,33 +12,38 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 
-/// A topic that a producer sends to: its partitions' accumulators and the choice between them.
+/// A producer's state for one topic: the known partition count, a batch accumulator per partition,
+/// and the selection of a partition for each record. Thread-safe.
 final class ProducerTopicState {
 
-    /// One partition. Its lock guards accumulator and flags; full batches are taken without it.
+    /// The state of one partition. `lock` guards the accumulator and the non-volatile flags; full
+    /// batches are removed without it.
     static final class Partition {
         final TopicPartition id;
         final TopicRef topicRef;
         final PartitionAccumulator<SendCallback> accumulator;
 
-        /// No monitor: users and the producer's turns meet here, and a monitor that was contended
-        /// once stays slow.
+        /// Not a monitor, because application threads and the sender loop contend here, and a
+        /// monitor stays slow once it has been contended.
         final ReentrantLock lock = new ReentrantLock();
 
-        /// Whether the producer's turns look at it.
+        /// Whether the partition is registered with the sender loop.
         boolean isActive;
 
-        /// Whether a turn would take a full batch now: else an answer brings the next one first.
+        /// Whether the sender loop would take a full batch now. If not, a produce response wakes
+        /// the loop first.
         boolean isAwaited;
 
-        /// Whether a turn went on without it because the lock was taken: who had it wakes the
-        /// turns.
+        /// Whether the sender loop skipped the partition because the lock was held. The lock holder
+        /// must then wake the loop.
         volatile boolean wasSkipped;
 
-        /// Whether it takes no records any more: the topic is to be looked up again.
+        /// Whether the partition no longer accepts records, so that the sender must look up the
+        /// topic again.
         boolean isRetired;
 
-        /// Whether a program names it: its records are for this partition and no other.
+        /// Whether a record has specified this partition explicitly. Its records must then not be
+        /// moved to another partition.
         volatile boolean isExplicitlyTargeted;
 
         /// The last known limit. It is looked up again before a record is rejected.
@@ -57,14 +62,14 @@ final class ProducerTopicState {
     private final Partitioner partitioner;
     private final StickyPartitioner sticky;
 
-    /// All that there ever were. The topic may be made anew with fewer partitions, and grow again:
-    /// there must not be two objects for the same partition.
+    /// Every partition that the topic has ever had. A topic can be re-created with fewer partitions
+    /// and grow again, and there must never be two objects for the same partition.
     private Partition[] allPartitions = new Partition[0];
 
     private volatile Partition[] partitions = allPartitions;
     private long metadataOffset = Long.MIN_VALUE;
 
-    /// Whether nobody would say that the topic has changed.
+    /// Whether a partition count notification may have been missed.
     final AtomicBoolean isStale = new AtomicBoolean();
 
     ProducerTopicState(
@@ -79,9 +84,9 @@ final class ProducerTopicState {
         this.sticky = new StickyPartitioner(settings.batchBytes(), seed);
     }
 
-    /// Takes note of the topic's number of partitions, unless something newer is known.
+    /// Updates the partition count, unless a count from a higher metadata offset is already known.
     ///
-    /// @return whether it is another one
+    /// @return whether the count changed
     synchronized boolean resize(int partitionCount, long atMetadataOffset) {
         if (atMetadataOffset < metadataOffset) {
             return false;
@@ -113,10 +118,10 @@ final class ProducerTopicState {
         }
     }
 
-    /// Ends the use of these partitions, unless one of them has records: their order is theirs
-    /// alone, so another object for the same partition must not exist beside them.
+    /// Retires all partitions, unless one is active or has records. Ordering is maintained per
+    /// [Partition] object, so a replacement must not be created while the old one has records.
     ///
-    /// @return whether it has ended
+    /// @return whether the partitions were retired
     synchronized boolean retire() {
         for (var partition : allPartitions) {
             partition.lock.lock();
@@ -140,7 +145,7 @@ final class ProducerTopicState {
         }
     }
 
-    /// Whether a program has sent records to this very partition.
+    /// Returns whether a record has specified this partition explicitly.
     synchronized boolean isExplicitlyTargeted(int partition) {
         return partition < allPartitions.length && allPartitions[partition].isExplicitlyTargeted;
     }
@@ -149,9 +154,10 @@ final class ProducerTopicState {
         return partitions.length;
     }
 
-    /// The partition of a record: the one it names, the partitioner's, or the one in turn.
+    /// Returns the record's explicit partition, otherwise the partitioner's choice, otherwise the
+    /// current sticky partition.
     ///
-    /// @return `null` if that one is not known
+    /// @return `null` if the chosen partition is outside the known partition count
     @Nullable Partition partitionOf(ProducerRecord record) {
         var known = partitions;
         var explicitPartition = record.partition();

@@ -22,7 +22,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 
-/// Wire messages to this client's types.
+/// Converts between protobuf messages and the client's public types for topics, configuration and
+/// cluster metadata.
 final class ProtoConverter {
 
     private static final HexFormat HEX = HexFormat.of();
@@ -30,7 +31,7 @@ final class ProtoConverter {
 
     private ProtoConverter() {}
 
-    /// What a description says of the number of partitions.
+    /// Extracts the partition count from a topic description.
     static TopicPartitions partitionCount(DescribeTopicResponse response) {
         var topic = response.getTopic();
         return TopicPartitions.newBuilder()

@@ -5,9 +5,14 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 
-/// The metadata quorum, as the answering node sees it.
+/// The state of the metadata Raft quorum, as seen by the node that responded.
 ///
-/// @param leaderId node id; empty during an election
+/// @param leaderId the node ID of the quorum leader, or empty during an election
+/// @param term the current Raft term
+/// @param committedIndex the index of the last committed entry in the metadata log
+/// @param appliedIndex the index of the last entry that the node has applied
+/// @param voters the voting members
+/// @param observers the brokers that replicate the metadata without voting
 public record QuorumDescription(
         OptionalInt leaderId,
         long term,
@@ -16,18 +21,23 @@ public record QuorumDescription(
         List<Voter> voters,
         List<Observer> observers) {
 
-    /// A broker that receives the metadata and does not vote.
+    /// A broker that receives the metadata but does not vote.
     ///
+    /// @param nodeId the broker's node ID
     /// @param matchIndex the last log index that it has, inclusive; empty if it or the leader did
     ///   not respond
     public record Observer(int nodeId, OptionalLong matchIndex) {}
 
-    /// One voter.
+    /// A voting member of the quorum.
     ///
-    /// @param matchIndex up to where it is known to have the log
+    /// @param nodeId the voter's node ID
+    /// @param peerId its Raft peer ID, which includes the ID of its metadata directory
+    /// @param address its `HOST:PORT`
+    /// @param matchIndex the last log index that it is known to have, inclusive; empty if unknown
     public record Voter(int nodeId, String peerId, String address, OptionalLong matchIndex) {
 
-        /// Id of its metadata directory: a replaced disk is another voter.
+        /// Returns the ID of the voter's metadata directory. A node whose disk was replaced has a
+        /// new ID and counts as a different voter.
         public String directoryId() {
             return peerId.substring(peerId.indexOf('-') + 1);
         }

@@ -12,19 +12,21 @@ import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 import java.time.Duration;
 
-/// Finds out whether packets to a node arrive, by a connection of its own.
+/// Tests whether a node's host is reachable by opening a separate TCP connection to it.
 final class ReachabilityProbe {
 
     private static final int TIMEOUT_MS = 300;
 
     private ReachabilityProbe() {}
 
-    /// Blocks for up to 300 ms for each address that the host's name has; one that answers is
-    /// enough, as for connections. A refused connection is an answer: the host is there, and the
-    /// connections that stand hear of a process that ended by themselves.
+    /// Returns whether none of the host's IP addresses responds to a connection attempt. Blocks for
+    /// up to 300 ms per IP address.
+    ///
+    /// A refused connection counts as a response: the host is up, so existing connections detect a
+    /// terminated process without help. A name that cannot be resolved is inconclusive and returns
+    /// `false`.
     ///
     /// @param address `HOST:PORT`
-    /// @return whether nothing came back; an address that means nothing proves nothing
     static boolean isUnreachable(String address) {
         var node = NodeAddress.parse(address);
         try {

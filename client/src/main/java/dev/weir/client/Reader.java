@@ -24,11 +24,14 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/// Reads partitions, from any position, committed records only. One thread at a time.
+/// Reads committed records from explicitly assigned partitions, without a consumer group, like a
+/// Kafka consumer that uses `assign()`. Created by [WeirClient].
 ///
-/// Nodes push; this side grants them bytes as records are polled, so memory stays within
-/// `creditBytes` a node. A broken connection is opened again, during polls, and reading goes on at
-/// the next offset.
+/// Nodes push records under credit-based flow control. The reader returns credit as records are
+/// polled, so it buffers at most [ReaderConfig#creditBytes] per node. Broken connections are
+/// reopened during polls, and reading resumes at the next offset.
+///
+/// Not thread-safe, except for [#wakeup] and [#skippedBatches].
 public final class Reader implements AutoCloseable {
 
     private final ReaderConfig config;
@@ -39,7 +42,7 @@ public final class Reader implements AutoCloseable {
     private final FetchedBatchDecoder decoder;
     private PartitionFetchState.@Nullable CompletedFetch currentFetch;
 
-    /// Partitions whose kept batches come next.
+    /// Resumed partitions, whose buffered batches are returned before any new response.
     private final SequencedSet<PartitionFetchState> resumed = new LinkedHashSet<>();
 
     private boolean isClosed;
@@ -56,37 +59,45 @@ public final class Reader implements AutoCloseable {
         this.subscriptions = new FetchSubscriptionManager(config, errorPolicy, nodes, events);
     }
 
-    /// Begins to read a partition, or to read it anew from another position.
+    /// Starts reading a partition at `start`. If the partition is already assigned, seeks to
+    /// `start`.
     public void assign(TopicPartition partition, StartPosition start) {
         dropCurrentFetch(partition);
         subscriptions.assign(partition, start);
     }
 
-    /// Begins to read a topic: every partition that it has, and from their first record those that
-    /// it gets. If it is deleted and made again, reading begins anew with the new one.
+    /// Starts reading all partitions of a topic. Partitions that are added later are read from
+    /// their first record. If the topic is deleted and re-created, the reader continues with the
+    /// new topic. Blocks while it fetches the topic's metadata.
     ///
-    /// @param start in the partitions that there are
-    /// @throws ClientException `Refused` if there is no such topic
+    /// @param topic the topic name
+    /// @param start the start position in the partitions that exist now
+    /// @throws ClientException `Rejected` if the topic does not exist
     public void assign(String topic, StartPosition start) {
         var response = rpc.query(channel -> rpc.describeTopic(channel, topic));
         subscriptions.assignAll(ProtoConverter.partitionCount(response), start);
     }
 
-    /// The same as for any partition of that name, but for one of this very topic.
+    /// Assigns a partition of the topic with the given ID, and not of another topic with the same
+    /// name.
     void assign(TopicPartition partition, StartPosition start, ByteString topicId) {
         dropCurrentFetch(partition);
         subscriptions.assign(partition, start, topicId);
     }
 
-    /// Stops reading a partition. Records of it that wait are dropped.
+    /// Stops reading a partition and discards its buffered records.
     public void unassign(TopicPartition partition) {
         dropCurrentFetch(partition);
         subscriptions.remove(partition);
     }
 
-    /// Hands out nothing of a partition until [#resume]; its position stays. A little is still
-    /// fetched and kept, so that a short pause costs nothing: at most `maxPushBytes` and what was
-    /// on its way, and `creditBytes` of all that are paused.
+    /// Stops returning records of a partition until [#resume] is called. Its position does not
+    /// change.
+    ///
+    /// To make short pauses cheap, the reader keeps prefetching up to `maxPushBytes` (plus data in
+    /// flight) per paused partition, and up to `creditBytes` for all paused partitions together.
+    ///
+    /// @throws IllegalArgumentException if the partition is not assigned
     public void pause(TopicPartition partition) {
         var assignment = assignment(partition);
         assignment.setPaused(true);
@@ -96,7 +107,9 @@ public final class Reader implements AutoCloseable {
         }
     }
 
-    /// Reads on where a partition was paused.
+    /// Resumes a paused partition at its position. Has no effect if it is not paused.
+    ///
+    /// @throws IllegalArgumentException if the partition is not assigned
     public void resume(TopicPartition partition) {
         var assignment = assignment(partition);
         if (assignment.isPaused()) {
@@ -105,18 +118,22 @@ public final class Reader implements AutoCloseable {
         }
     }
 
-    /// Ends a poll that waits for records, or the next one that would, without any. Any thread.
+    /// Makes the current blocked poll, or else the next poll that would block, return an empty
+    /// result. Thread-safe.
     public void wakeup() {
         events.add(new FetchStreamCall.Event.Wakeup());
     }
 
-    /// The records of the next batch.
+    /// Returns the records of the next batch and advances the position past them.
     ///
-    /// @param timeout how long to wait for one; a second more while the cluster cannot be reached
-    /// @return in offset order, one partition; empty if none came in time
-    /// @throws ClientException `Refused` if a partition cannot be read on (its offset is out of
-    ///   range, its topic is gone): it is no longer assigned then; `CorruptBatch` at a batch that
-    ///   is damaged: reading stands before it, and the next poll tries it again
+    /// @param timeout the maximum time to wait; the call can take one second longer while the
+    ///   cluster is unreachable
+    /// @return records of one partition in offset order, or an empty list after a timeout, a
+    ///   [#wakeup] or an interrupt
+    /// @throws ClientException `Rejected` if a partition cannot be read any further because its
+    ///   offset is out of range or its topic was deleted, in which case it is unassigned;
+    ///   `CorruptBatch` for a corrupt batch, in which case the position stays before the batch and
+    ///   the next poll retries it; `Closed` if the reader is closed
     public List<ConsumerRecord> poll(Duration timeout) {
         long deadlineNs = System.nanoTime() + timeout.toNanos();
         while (true) {
@@ -131,16 +148,19 @@ public final class Reader implements AutoCloseable {
         }
     }
 
-    /// The next batch as it is stored, CRC checked, not decoded: for programs that read much.
+    /// Returns the next batch in its stored format, with its CRC verified but its records not
+    /// decoded, and advances the position past it. Intended for high-throughput applications.
     ///
-    /// @param timeout how long to wait for one; a second more while the cluster cannot be reached
-    /// @return empty if none came in time
-    /// @throws ClientException as [#poll]
+    /// @param timeout the maximum time to wait; the call can take one second longer while the
+    ///   cluster is unreachable
+    /// @return the batch, or empty after a timeout, a [#wakeup] or an interrupt
+    /// @throws ClientException as for [#poll]
     public Optional<FetchedBatch> pollBatch(Duration timeout) {
         return nextBatch(System.nanoTime() + timeout.toNanos()).map(this::takeBatch);
     }
 
-    /// Damaged batches that were left out because [ReaderConfig#skipCorrupt] says so. Any thread.
+    /// Returns the number of corrupt batches that were skipped because of
+    /// [ReaderConfig#skipCorrupt]. Thread-safe.
     public long skippedBatches() {
         return decoder.skippedBatches();
     }
@@ -149,14 +169,14 @@ public final class Reader implements AutoCloseable {
         return decoder;
     }
 
-    /// The program gets the batch that came last as it is.
+    /// Advances the position past the batch from [#nextBatch] and returns it undecoded.
     FetchedBatch takeBatch(FetchedBatch fetched) {
         assignment(fetched.partition()).cursor.advanceTo(fetched.batch().nextOffset());
         return fetched;
     }
 
-    /// The program gets the records of the batch that came last. The position goes no further than
-    /// they do.
+    /// Decodes the batch from [#nextBatch] and advances the position only past the records that
+    /// could be decoded.
     List<ConsumerRecord> takeRecords(FetchedBatch fetched) {
         var assignment = assignment(fetched.partition());
         boolean isRead = false;
@@ -176,8 +196,8 @@ public final class Reader implements AutoCloseable {
         }
     }
 
-    /// The next batch, if there is one before a monotonic time. The position stays before it until
-    /// it is taken, by [#takeBatch] or [#takeRecords].
+    /// Returns the next batch, or empty if none arrives before `deadlineNs`, a `System.nanoTime()`
+    /// value. The position does not advance until [#takeBatch] or [#takeRecords] is called.
     Optional<FetchedBatch> nextBatch(long deadlineNs) {
         if (isClosed) {
             throw new ClientException.Closed("the reader is closed");
@@ -217,18 +237,26 @@ public final class Reader implements AutoCloseable {
         }
     }
 
-    /// Offset of the next record that a poll returns; empty until the node has said what the start
-    /// position stands for.
+    /// Returns the offset of the next record to be polled, or empty until a node has resolved the
+    /// start position.
+    ///
+    /// @throws IllegalArgumentException if the partition is not assigned
     public OptionalLong position(TopicPartition partition) {
         return assignment(partition).cursor.position();
     }
 
-    /// The newest high watermark heard of, exclusive; empty until the first answer.
+    /// Returns the last high watermark received (an exclusive offset), or empty before the first
+    /// fetch response. Sends no request.
+    ///
+    /// @throws IllegalArgumentException if the partition is not assigned
     public OptionalLong highWatermark(TopicPartition partition) {
         return assignment(partition).cursor.highWatermark();
     }
 
-    /// Records between position and high watermark; empty until both are known.
+    /// Returns [#highWatermark] minus [#position], at least 0, or empty until both are known. Sends
+    /// no request.
+    ///
+    /// @throws IllegalArgumentException if the partition is not assigned
     public OptionalLong lag(TopicPartition partition) {
         var cursor = assignment(partition).cursor;
         return cursor.position().isPresent() && cursor.highWatermark().isPresent()
@@ -239,7 +267,10 @@ public final class Reader implements AutoCloseable {
                 : OptionalLong.empty();
     }
 
-    /// High watermarks, asked now.
+    /// Fetches the current high watermark of each partition from its leader. Blocks. The partitions
+    /// need not be assigned.
+    ///
+    /// @throws ClientException if a partition does not exist or a request times out
     public Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions) {
         var ends = new HashMap<TopicPartition, Long>();
         for (var partition : partitions) {
@@ -248,7 +279,10 @@ public final class Reader implements AutoCloseable {
         return Map.copyOf(ends);
     }
 
-    /// The offset that a position stands for, asked now.
+    /// Resolves a position to an offset by querying the partition's leader. Blocks. The partition
+    /// need not be assigned.
+    ///
+    /// @throws ClientException if the request is rejected or times out
     public long offsetFor(TopicPartition partition, StartPosition position) {
         var request =
                 ListOffsetsRequest.newBuilder()
@@ -267,6 +301,8 @@ public final class Reader implements AutoCloseable {
                 .getOffset();
     }
 
+    /// Closes the fetch streams and discards buffered records. Later polls throw
+    /// [ClientException.Closed].
     @Override
     public void close() {
         isClosed = true;
@@ -293,7 +329,7 @@ public final class Reader implements AutoCloseable {
                                             assignment.partition,
                                             batch.baseOffset(),
                                             OptionalLong.of(batch.nextOffset()),
-                                            "its CRC is wrong",
+                                            "CRC mismatch",
                                             null));
                 }
             } catch (RecordFormatException e) {
@@ -310,8 +346,8 @@ public final class Reader implements AutoCloseable {
         return null;
     }
 
-    /// The push whose next batch is due: the one in hand, or what was kept of a partition that is
-    /// read again.
+    /// Returns the response that holds the next batch: the current one, or else a buffered response
+    /// of a resumed partition.
     private PartitionFetchState.@Nullable CompletedFetch nextFetch() {
         while (currentFetch == null || !currentFetch.batches().hasNext()) {
             if (currentFetch != null) {
@@ -330,7 +366,8 @@ public final class Reader implements AutoCloseable {
         return currentFetch;
     }
 
-    /// A batch came damaged. What the way did to it is not there the second time.
+    /// Handles a batch that arrived corrupt. It is fetched once more before it is reported, because
+    /// corruption in transit is unlikely to recur.
     private void onCorruptBatch(
             PartitionFetchState assignment, ClientException.CorruptBatch corruption) {
         resetSubscription(assignment);
@@ -344,7 +381,7 @@ public final class Reader implements AutoCloseable {
         corruption.nextOffset().ifPresent(assignment.cursor::advanceTo);
     }
 
-    /// The leader's own copy is damaged. It has ended the subscription.
+    /// Handles a corrupt batch in the leader's log. The leader has already ended the subscription.
     private void onLeaderCorruption(
             PartitionFetchState assignment, ClientException.CorruptBatch corruption) {
         subscriptions.scheduleRetry(assignment);
@@ -354,7 +391,7 @@ public final class Reader implements AutoCloseable {
         corruption.nextOffset().ifPresent(assignment.cursor::advanceTo);
     }
 
-    /// Gives up a subscription that sent nonsense; the next poll subscribes again at the same
+    /// Ends a subscription that delivered invalid data. A later poll subscribes again at the same
     /// position.
     private void resetSubscription(PartitionFetchState assignment) {
         dropCurrentFetch(assignment.partition);
@@ -386,7 +423,8 @@ public final class Reader implements AutoCloseable {
         }
         var assignment = subscriptions.find(response.getSubscriptionId());
         if (assignment == null) {
-            // Pushed before an unsubscription arrived: its bytes are free again.
+            // The node sent this before it received the unsubscribe request, so only return the
+            // credit.
             stream.onConsumed(response.getRecordBatches().size());
             return;
         }
@@ -396,8 +434,8 @@ public final class Reader implements AutoCloseable {
                 onLeaderCorruption(
                         assignment, GrpcErrorMapper.toCorruptBatch(assignment.partition, failure));
             } else if (GrpcErrorMapper.isUnknownTopic(failure)) {
-                // A leader may not know a new topic yet; whether it is there at all is said by who
-                // is asked for the leader next.
+                // A leader with stale metadata may not have a new topic yet. The following leader
+                // lookup determines whether the topic exists.
                 subscriptions.scheduleRetry(assignment);
             } else {
                 subscriptions.onFetchError(assignment, failure);
@@ -425,7 +463,7 @@ public final class Reader implements AutoCloseable {
             if (!assignment.isPaused()) {
                 currentFetch = next;
             } else if (subscriptions.bufferedBytes() + sizeBytes > config.creditBytes()) {
-                // Many are paused: all together they may keep no more than a node may send.
+                // All paused partitions together may buffer at most creditBytes.
                 next.returnCredit();
                 subscriptions.resubscribeNow(assignment);
             } else if (assignment.buffer(next, false) >= config.maxPushBytes()) {

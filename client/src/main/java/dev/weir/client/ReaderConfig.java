@@ -1,53 +1,64 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
-/// How a reader reads. Begin with [#DEFAULT].
+/// The immutable configuration of a [Reader]. Start from [#DEFAULT] and change values with the
+/// `with...` methods.
 ///
-/// @param creditBytes most bytes that may be on their way or waiting to be polled, for each node
-///   read from
-/// @param maxPushBytes most bytes that a node sends at once for one partition
-/// @param rack where the reader runs, as in the nodes' `broker.rack`: partitions are read from an
-///   in-sync replica there, if there is one, a moment later than from the leader; empty: from
-///   leaders
-/// @param skipCorrupt whether batches that cannot be read are left out and counted; else reading
-///   stops at them
+/// @param creditBytes the flow-control window per node: the maximum number of bytes in flight or
+///   waiting to be polled
+/// @param maxPushBytes the maximum number of bytes that a node sends for one partition in one
+///   response; from 1 to `creditBytes`, inclusive
+/// @param rack the reader's rack, matched against `broker.rack` (like Kafka's `client.rack`), or
+///   empty to always read from leaders. If the rack has an in-sync replica, the reader uses it and
+///   receives records slightly later than from the leader.
+/// @param skipCorrupt whether corrupt batches are skipped and counted; otherwise polling fails at a
+///   corrupt batch
 public record ReaderConfig(long creditBytes, int maxPushBytes, String rack, boolean skipCorrupt) {
 
-    /// 2 MiB and 1 MiB. More is worth it where a node is far away: it pushes no faster than
-    /// `creditBytes` in the time of a question and its answer. Near by it only costs: what waits
-    /// long is read from memory that the processor's caches have forgotten.
+    /// The defaults: 2 MiB of credit, 1 MiB per response, no rack, and no skipping of corrupt
+    /// batches.
+    ///
+    /// More credit helps on high-latency links, because a node sends at most `creditBytes` per
+    /// round trip. On low-latency links it reduces throughput, because data that is buffered for
+    /// longer is evicted from the CPU caches.
     public static final ReaderConfig DEFAULT = new ReaderConfig(2L * 1024 * 1024, 1024 * 1024);
 
-    /// Refuses a credit smaller than one push.
+    /// Validates the configuration.
+    ///
+    /// @throws IllegalArgumentException if `maxPushBytes` is less than 1 or greater than
+    ///   `creditBytes`
     public ReaderConfig {
         if (maxPushBytes < 1 || creditBytes < maxPushBytes) {
             throw new IllegalArgumentException(
-                    "maxPushBytes " + maxPushBytes + " is not in 1..creditBytes " + creditBytes);
+                    "maxPushBytes must be between 1 and creditBytes ("
+                            + creditBytes
+                            + "), but is "
+                            + maxPushBytes);
         }
     }
 
-    /// A reader that reads from leaders.
+    /// Creates a configuration that reads from leaders and does not skip corrupt batches.
     public ReaderConfig(long creditBytes, int maxPushBytes) {
         this(creditBytes, maxPushBytes, "", false);
     }
 
-    /// The same with another bound for what is on its way; not below `maxPushBytes`.
+    /// Returns a copy with the given flow-control window, which must be at least `maxPushBytes`.
     public ReaderConfig withCreditBytes(long newCreditBytes) {
         return new ReaderConfig(newCreditBytes, maxPushBytes, rack, skipCorrupt);
     }
 
-    /// The same with another bound for one partition; not above `creditBytes`.
+    /// Returns a copy with the given response size limit, which must be at most `creditBytes`.
     public ReaderConfig withMaxPushBytes(int newMaxPushBytes) {
         return new ReaderConfig(creditBytes, newMaxPushBytes, rack, skipCorrupt);
     }
 
-    /// The same, for a reader that runs in that rack.
+    /// Returns a copy with the given rack.
     public ReaderConfig withRack(String newRack) {
         return new ReaderConfig(creditBytes, maxPushBytes, newRack, skipCorrupt);
     }
 
-    /// The same, for a reader that goes past damaged batches, whose records are lost to it, or does
-    /// not.
+    /// Returns a copy that skips corrupt batches, or fails at them. The records of a skipped batch
+    /// are not delivered.
     public ReaderConfig withSkipCorrupt(boolean newSkipCorrupt) {
         return new ReaderConfig(creditBytes, maxPushBytes, rack, newSkipCorrupt);
     }

@@ -3,13 +3,17 @@ package dev.weir.client;
 
 import java.util.List;
 
-/// Where an acknowledged record is, and how safe.
+/// The result of a successful send, like Kafka's `RecordMetadata`: the record's partition and
+/// offset, and how durably it is stored.
 ///
-/// @param offset its offset; [#NO_OFFSET] with [Acks#NONE]
-/// @param leaderEpoch epoch of the leader that appended it; -1 with [Acks#NONE]
-/// @param durability the level reached, never the one merely asked for
-/// @param replicas ids of the nodes that hold it, the leader included
-/// @param durableReplicas ids of the nodes that have it on stable storage
+/// @param topic the topic name
+/// @param partition the partition that the record was written to
+/// @param offset the record's offset; [#NO_OFFSET] with [Acks#NONE]
+/// @param leaderEpoch the epoch of the leader that appended the record; -1 with [Acks#NONE]
+/// @param durability the durability level that was actually reached, as opposed to the one
+///   requested
+/// @param replicas the IDs of the nodes that have the record, including the leader
+/// @param durableReplicas the IDs of the nodes that have the record on stable storage
 /// @param logAppendTimeMs the record's timestamp in milliseconds since the Unix epoch if the topic
 ///   has `message.timestamp.type=LogAppendTime`; otherwise, and with [Acks#NONE], [#NO_TIME]
 public record Receipt(
@@ -22,7 +26,7 @@ public record Receipt(
         List<Integer> durableReplicas,
         long logAppendTimeMs) {
 
-    /// Stands for the offset that nobody told.
+    /// The value of [#offset] when the leader did not report an offset.
     public static final long NO_OFFSET = -1;
 
     /// The value of [#logAppendTimeMs] when the leader did not report a time.

@@ -20,8 +20,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
-/// A watch over one stream at a time. Asks for one message after the other, so at most one waits
-/// here.
+/// A [MetadataWatch] that reopens its gRPC stream after a retriable failure and resumes after the
+/// last delivered metadata offset. It requests one message at a time, so at most one is buffered.
 final class ReconnectingMetadataWatch implements MetadataWatch {
 
     private final RetryingRpcClient rpc;
@@ -121,8 +121,8 @@ final class ReconnectingMetadataWatch implements MetadataWatch {
             afterOffset.ifPresent(request::setAfterOffset);
             var channel = rpc.nodes().channel(address);
             channel.resetConnectBackoff();
-            // The caller's own deadline or cancellation must not end a watch that outlives the
-            // call.
+            // Use the root context, so that the caller's deadline or cancellation does not end the
+            // watch.
             Context.ROOT.run(
                     () ->
                             MetadataServiceGrpc.newStub(channel)
@@ -168,7 +168,7 @@ final class ReconnectingMetadataWatch implements MetadataWatch {
             events.add(
                     new Event.Ended(
                             new ClientException.Unreachable(
-                                    "the node ended the watch",
+                                    "the node closed the metadata watch stream",
                                     new IllegalStateException("ended"))));
         }
     }

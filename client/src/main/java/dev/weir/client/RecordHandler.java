@@ -3,13 +3,15 @@ package dev.weir.client;
 
 import java.util.List;
 
-/// Processes records for [Consumer#run]. Called by many threads, but for one partition by one at a
-/// time.
+/// The application callback that processes records for [Consumer#run]. It is called concurrently
+/// for different partitions, and sequentially for each partition.
 @FunctionalInterface
 public interface RecordHandler {
 
-    /// Processes some records. They count as processed when this returns.
+    /// Processes the records of one batch. When this method returns normally, the records count as
+    /// processed and their offsets can be committed. An exception stops [Consumer#run], which
+    /// rethrows it.
     ///
-    /// @param records of one partition, in offset order, never empty
+    /// @param records records of one partition in offset order; never empty
     void handle(List<ConsumerRecord> records);
 }

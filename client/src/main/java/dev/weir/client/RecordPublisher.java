@@ -10,29 +10,33 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Flow;
 import java.util.concurrent.atomic.AtomicReference;
 
-/// A consumer for reactive libraries, which ask for as many records as they can take.
+/// Adapts a [Consumer] to a reactive-streams [Flow.Publisher] with backpressure.
 ///
-/// One subscriber gets them, on one virtual thread, each partition in order. A record counts as
-/// processed when `onNext` has returned from it. The publisher has the consumer for itself and
-/// closes it at the end, which commits.
+/// It supports one subscriber, which receives records on one virtual thread, in offset order within
+/// each partition. A record counts as processed when `onNext` returns. The publisher owns the
+/// consumer and closes it when the subscription ends, which commits the offsets.
 ///
-/// A subscriber that asks for nothing is a program that does not poll: it keeps its partitions, and
-/// loses its place only if others wait for one for longer than `rebalanceTimeout`.
+/// While the subscriber has no outstanding demand, the consumer does not poll. It keeps its
+/// partitions, and is removed from the group only if it delays a partition's revocation for longer
+/// than `rebalanceTimeout`.
 public final class RecordPublisher implements Flow.Publisher<ConsumerRecord>, AutoCloseable {
 
     private final Consumer consumer;
     private final AtomicReference<@Nullable RecordSubscription> subscription =
             new AtomicReference<>();
 
-    /// @param consumer one that commits by itself, and that nobody else uses from now on
+    /// Creates a publisher that takes ownership of a consumer.
+    ///
+    /// @param consumer a consumer with auto-commit enabled; the caller must not use it afterwards
     public RecordPublisher(Consumer consumer) {
         this.consumer = consumer;
     }
 
-    /// Begins to read.
+    /// Subscribes and starts consuming. An exception from [Consumer#poll] is passed to `onError`
+    /// and ends the subscription.
     ///
-    /// @param subscriber the only one: others are refused by `onError`. It is told `onError` with
-    ///   what [Consumer#poll] throws, too, which ends the reading
+    /// @param subscriber the only subscriber; any later one receives an [IllegalStateException]
+    ///   through `onError`
     @Override
     public void subscribe(Flow.Subscriber<? super ConsumerRecord> subscriber) {
         var created = new RecordSubscription(consumer, subscriber);
@@ -41,12 +45,13 @@ public final class RecordPublisher implements Flow.Publisher<ConsumerRecord>, Au
         if (isFirst) {
             Thread.ofVirtual().name("weir-publisher").start(created::run);
         } else {
-            subscriber.onError(new IllegalStateException("a publisher has one subscriber"));
+            subscriber.onError(
+                    new IllegalStateException("a RecordPublisher supports only one subscriber"));
         }
     }
 
-    /// Ends reading, tells the subscriber `onComplete`, and waits for both. The subscriber itself
-    /// must not call it: it cancels.
+    /// Stops consuming, closes the consumer and signals `onComplete`, and blocks until that is
+    /// done. The subscriber must not call this method; it should cancel its subscription instead.
     @Override
     public void close() {
         var running = subscription.get();
@@ -62,12 +67,12 @@ public final class RecordPublisher implements Flow.Publisher<ConsumerRecord>, Au
         }
     }
 
-    /// The last signal that a subscriber gets, if it gets one.
+    /// The final signal to a subscriber: `onComplete`, `onError`, or nothing after a cancellation.
     private interface TerminalSignal {
         void sendTo(Flow.Subscriber<?> subscriber);
     }
 
-    /// From the consumer to its subscriber. Its monitor guards what changes.
+    /// Polls the consumer and delivers its records on demand. Its monitor guards the mutable state.
     private static final class RecordSubscription implements Flow.Subscription {
         private static final Duration UNTIL_WOKEN = Duration.ofHours(1);
 
@@ -75,10 +80,10 @@ public final class RecordPublisher implements Flow.Publisher<ConsumerRecord>, Au
         private final Flow.Subscriber<? super ConsumerRecord> subscriber;
         private final CountDownLatch ended = new CountDownLatch(1);
 
-        /// Records that the subscriber still takes.
+        /// The number of records that were requested and not yet delivered.
         private long demand;
 
-        /// How the subscriber hears of the end; `null` before it.
+        /// The signal to send at the end, or `null` while the subscription is active.
         private @Nullable TerminalSignal terminalSignal;
 
         RecordSubscription(Consumer consumer, Flow.Subscriber<? super ConsumerRecord> subscriber) {
@@ -89,7 +94,10 @@ public final class RecordPublisher implements Flow.Publisher<ConsumerRecord>, Au
         @Override
         public void request(long records) {
             if (records <= 0) {
-                var misuse = new IllegalArgumentException("request(" + records + ") is not > 0");
+                var misuse =
+                        new IllegalArgumentException(
+                                "the number of requested records must be positive, but is "
+                                        + records);
                 terminate(target -> target.onError(misuse));
                 return;
             }
@@ -104,7 +112,7 @@ public final class RecordPublisher implements Flow.Publisher<ConsumerRecord>, Au
             terminate(ignored -> {});
         }
 
-        /// The first one who ends it has the last word.
+        /// Ends the subscription. Only the signal of the first call is sent.
         void terminate(TerminalSignal signal) {
             synchronized (this) {
                 if (terminalSignal == null) {
@@ -140,23 +148,25 @@ public final class RecordPublisher implements Flow.Publisher<ConsumerRecord>, Au
                 }
             } finally {
                 if (delivered < records.size()) {
-                    // What a poll returned counts as processed, and this is not.
+                    // Polled records count as processed, so rewind to the first one that was not
+                    // delivered.
                     var next = records.get(delivered);
                     consumer.seek(next.partition(), StartPosition.at(next.offset()));
                 }
             }
         }
 
-        /// Waits until the subscriber takes a record.
+        /// Blocks until the subscriber has demand.
         ///
-        /// @return `false`: it takes no more
+        /// @return `false` if the subscription has ended
         private synchronized boolean awaitDemand() {
             try {
                 while (demand == 0 && terminalSignal == null) {
                     wait();
                 }
             } catch (InterruptedException e) {
-                throw new IllegalStateException("nobody interrupts this thread", e);
+                throw new IllegalStateException(
+                        "the publisher thread was interrupted unexpectedly", e);
             }
             return terminalSignal == null;
         }

@@ -8,17 +8,19 @@ import dev.weir.record.Compression;
 
 import io.grpc.ManagedChannel;
 
-/// The largest batch with a single record that a producer can send to a partition.
+/// The size limit for a single record that a producer sends to a partition: the lowest of the
+/// topic's limit, the leader's limits and the producer's buffer memory.
 ///
 /// It is checked before a large record is accepted. A node closes the whole stream when a message
 /// exceeds its limit, and a batch above the stream's credit or the producer's memory would wait
 /// until it times out.
 ///
-/// @param bytes the uncompressed size of the batch, inclusive
-/// @param remedy what allows a larger record, for error messages
+/// @param bytes the maximum uncompressed size of a batch that contains only the record, inclusive
+/// @param remedy how to allow a larger record, for error messages
 record RecordSizeLimit(int bytes, String remedy) {
 
-    /// Applies without asking the cluster. The topic may still reject a smaller batch.
+    /// The limit that applies before the cluster has been queried. The topic may still reject a
+    /// smaller batch.
     static final RecordSizeLimit INITIAL =
             new RecordSizeLimit(
                     ProducerConfig.MAX_BATCH_BYTES,
@@ -29,10 +31,10 @@ record RecordSizeLimit(int bytes, String remedy) {
     /// Compression can enlarge a batch, by less than this fraction.
     private static final int COMPRESSION_MARGIN_DIVISOR = 64;
 
-    /// Asks the partition's leader for its limits and the topic's, and returns the lowest one.
-    /// Blocks for up to the timeout of `calls`.
+    /// Fetches the limits of the topic and of the partition's leader, and returns the lowest limit.
+    /// Blocks for up to the timeout of `rpc`.
     ///
-    /// @throws ClientException if the leader cannot be asked
+    /// @throws ClientException if the request to the leader fails
     static RecordSizeLimit fetch(
             RetryingRpcClient rpc, TopicPartition partition, ProducerConfig config) {
         return rpc.queryLeader(
@@ -40,7 +42,10 @@ record RecordSizeLimit(int bytes, String remedy) {
                 leader ->
                         ofTopic(rpc, leader, partition.topic())
                                 .min(ofNode(rpc, leader, config.compression()))
-                                .min(of(config.bufferMemoryBytes(), "the producer's memoryBytes")));
+                                .min(
+                                        of(
+                                                config.bufferMemoryBytes(),
+                                                "the producer's bufferMemoryBytes")));
     }
 
     private static RecordSizeLimit ofTopic(

@@ -3,11 +3,14 @@ package dev.weir.client;
 
 import java.util.OptionalLong;
 
-/// What one replica takes of its node's disk.
+/// The disk usage and write rate of one replica of a partition.
 ///
-/// @param sizeBytes of all records that are kept
-/// @param bytesPerSecond that were written in the last minute
-/// @param lastWriteMs in milliseconds since 1970; empty without records
+/// @param partition the partition index
+/// @param nodeId the node that hosts the replica
+/// @param sizeBytes the size of all retained records
+/// @param bytesPerSecond the write rate over the last minute
+/// @param lastWriteMs the time of the last write in milliseconds since the Unix epoch, or empty if
+///   the replica has no records
 public record ReplicaUsage(
         int partition, int nodeId, long sizeBytes, long bytesPerSecond, OptionalLong lastWriteMs) {
 

@@ -17,7 +17,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/// Unary calls with their retries. Blocks; any thread.
+/// Makes blocking unary gRPC calls, retrying with backoff and failing over to other nodes until a
+/// timeout expires. Thread-safe.
 final class RetryingRpcClient {
 
     private static final long ATTEMPT_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);
@@ -38,13 +39,14 @@ final class RetryingRpcClient {
         return timeout;
     }
 
-    /// For a change: it is sent once, so it may take all the time there is.
+    /// Sets the full timeout as the deadline. Used for mutations, which are not retried after a
+    /// timeout.
     <S extends AbstractStub<S>> S withDeadline(S stub) {
         return stub.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
     }
 
-    /// For a question: where another node can be asked, one that is silent does not get all the
-    /// time there is.
+    /// Sets the deadline for one attempt of a read-only call. If there are other nodes to try, it
+    /// is at most 5 seconds, so that an unresponsive node cannot use up the whole timeout.
     <S extends AbstractStub<S>> S withAttemptDeadline(S stub) {
         long ns =
                 nodes.count() > 1
@@ -53,12 +55,14 @@ final class RetryingRpcClient {
         return stub.withDeadlineAfter(ns, TimeUnit.NANOSECONDS);
     }
 
-    /// Asks until there is an answer that will not change by asking again.
+    /// Makes a read-only call, retrying until it succeeds, fails with a non-retriable error, or
+    /// times out.
     <T> T query(Function<ManagedChannel, T> call) {
         return callWithRetries(call, true);
     }
 
-    /// Sends a change to a node that answers, and again only when it says that nothing was changed.
+    /// Finds a responsive node and sends a mutation to it. Retries only after an error response
+    /// that guarantees that nothing was changed.
     <T> T mutate(Function<ManagedChannel, T> call) {
         query(
                 channel ->
@@ -67,9 +71,9 @@ final class RetryingRpcClient {
         return callWithRetries(call, false);
     }
 
-    /// Describes a topic.
+    /// Fetches a topic's description in a single attempt.
     ///
-    /// @param anyChannel a node to ask
+    /// @param anyChannel a channel to any node
     DescribeTopicResponse describeTopic(ManagedChannel anyChannel, String topic) {
         var request =
                 DescribeTopicRequest.newBuilder().setTopic(ProtoConverter.topicRef(topic)).build();
@@ -77,9 +81,10 @@ final class RetryingRpcClient {
                 .describeTopic(request);
     }
 
-    /// Who leads a partition, by its topic's description; empty: nobody now.
+    /// Returns the address of a partition's leader from a topic description, or an empty string if
+    /// it has no leader.
     ///
-    /// @throws ClientException if there is no such partition
+    /// @throws ClientException if the partition does not exist
     static String leaderAddress(TopicDescription topic, TopicPartition partition) {
         for (var each : topic.getPartitionsList()) {
             if (each.getPartition() == partition.partition()) {
@@ -90,11 +95,11 @@ final class RetryingRpcClient {
                 partition.topic(), String.valueOf(partition.partition()));
     }
 
-    /// The address of a partition's leader.
+    /// Looks up the address of a partition's leader.
     ///
-    /// @param anyChannel a node to ask
-    /// @throws ClientException if there is no such partition
-    /// @throws io.grpc.StatusRuntimeException `UNAVAILABLE` while nobody leads it
+    /// @param anyChannel a channel to any node
+    /// @throws ClientException if the partition does not exist
+    /// @throws io.grpc.StatusRuntimeException `UNAVAILABLE` if the partition has no leader
     String leaderAddress(ManagedChannel anyChannel, TopicPartition partition) {
         var address =
                 leaderAddress(describeTopic(anyChannel, partition.topic()).getTopic(), partition);
@@ -106,8 +111,8 @@ final class RetryingRpcClient {
         return address;
     }
 
-    /// Asks a partition's leader, or who stands for it, until there is an answer that will not
-    /// change by asking again.
+    /// Like [#query], but calls the partition's leader, or a node that forwards to it. The leader
+    /// is looked up for each attempt.
     <T> T queryLeader(TopicPartition partition, Function<ManagedChannel, T> call) {
         return query(
                 anyChannel -> {
@@ -120,7 +125,8 @@ final class RetryingRpcClient {
                 });
     }
 
-    /// It was not the node that was asked first which failed.
+    /// Attributes a failure to the leader that was called, instead of the node that served the
+    /// leader lookup.
     private static final class NodeCallException extends RuntimeException {
 
         private static final long serialVersionUID = 1;
@@ -164,7 +170,7 @@ final class RetryingRpcClient {
                                         : e);
                 boolean isUnreachable = failure instanceof ClientException.Unreachable;
                 boolean isNodeFailure = GrpcErrorMapper.isNodeFailure(failure);
-                // Another node is asked at once, the same one later.
+                // Fail over to an untried node immediately, but back off before retrying a node.
                 long delayMs = isNodeFailure && untriedNodes-- > 0 ? 0 : delayMs(failure, backoff);
                 boolean canRetry =
                         isUnreachable ? retryIfNoResponse : GrpcErrorMapper.isRetriable(failure);

@@ -5,13 +5,15 @@ import dev.weir.api.v1.SalvagePartitionResponse;
 
 import java.util.List;
 
-/// The result or preview of [Admin#salvagePartition].
+/// The result or preview of [Admin#salvagePartition], which rebuilds a partition's log from the
+/// records that its replicas still have.
 ///
 /// @param nodeId the replica that rebuilds its log and becomes the leader
-/// @param nextOffset the offset that the next record gets
-/// @param lost the offsets that no available replica has, ascending
-/// @param skippedOffsets how many offsets just below `nextOffset` stay unused; not 0 if the newest
-///   records are lost, because the last of them may be in no checkpoint
+/// @param logStartOffset the first offset of the rebuilt log, inclusive
+/// @param nextOffset the offset that the next produced record gets
+/// @param lost the offset ranges that no available replica has, in ascending order
+/// @param skippedOffsets how many offsets just below `nextOffset` stay unused; nonzero if the
+///   newest records are lost, because no checkpoint may cover the last of them
 /// @param unavailableNodes the replicas whose files could not be read
 public record SalvageResult(
         int nodeId,
@@ -21,20 +23,21 @@ public record SalvageResult(
         long skippedOffsets,
         List<Integer> unavailableNodes) {
 
-    /// The changes that a call may make.
+    /// Whether a salvage is only previewed or carried out.
     public enum Mode {
-        /// Changes nothing.
+        /// Reports the expected result without changing anything.
         PREVIEW,
         /// Salvages the partition if all of its replicas are available.
         EXECUTE,
-        /// Salvages the partition, and gives up the records that only unavailable replicas have.
+        /// Salvages the partition even if replicas are unavailable. Records that only those
+        /// replicas have are lost.
         EXECUTE_IGNORING_UNAVAILABLE
     }
 
     /// A range of offsets.
     ///
-    /// @param startOffset inclusive
-    /// @param endOffset exclusive
+    /// @param startOffset the first offset, inclusive
+    /// @param endOffset the end offset, exclusive
     public record Range(long startOffset, long endOffset) {}
 
     static SalvageResult of(SalvagePartitionResponse response) {

@@ -24,18 +24,20 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// A producer's turns: the only place that touches the core. Takes batches from the accumulators as
-/// the core has room, hands answers to it, and carries out what it decides.
+/// The event loop of a producer, like Kafka's `Sender`. It drains ready batches from the
+/// accumulators into the [ProducerCore], passes network events to the core, and performs the
+/// effects that the core returns. No other code accesses the core.
 ///
-/// Turns follow one another on one thread, and users' callbacks run there too. It is the one that
-/// serves the producer's connections, where it has its own: handing batches and answers from one
-/// thread to another costs a sixth of all that producing does.
+/// The loop and the application's callbacks run on a single thread, the sender thread. If the
+/// producer has dedicated connections, this is also their I/O thread, because handing batches and
+/// responses between threads would take a sixth of the total cost of producing.
 ///
-/// Any thread may [#post] and [#wake]; the number of posted events is bounded by the requests in
-/// flight, which the producer's memory and the servers' credit bound.
+/// [#post] and [#wake] are thread-safe. The event queue is bounded by the number of requests in
+/// flight, which is in turn bounded by the producer's buffer memory and the nodes' flow-control
+/// credit.
 final class SenderLoop {
 
-    /// What happened, told to the core in a turn.
+    /// An input to the core, applied on the sender thread.
     @FunctionalInterface
     interface Event {
         List<ProducerEffect<SendCallback>> on(ProducerCore<SendCallback> core, long nowNs);
@@ -61,16 +63,16 @@ final class SenderLoop {
     private volatile @Nullable ClientException closeCause;
     private volatile @Nullable Thread senderThread;
 
-    // Of the turns.
+    // The following fields are accessed only by the sender thread.
     private boolean hasEnded;
     private long lastTickNs = System.nanoTime();
     private @Nullable ScheduledFuture<?> timer;
     private long timerAtNs;
 
-    /// Carries out the effects that need the network.
+    /// Performs the effects that need network I/O.
     interface Transport {
-        /// Sends a batch. One that is not answered is to be reported to
-        /// [SenderLoop#onUnackedBatchReceived].
+        /// Sends a batch. With `acks=none`, the transport must later call
+        /// [SenderLoop#onUnackedBatchReceived] for it.
         void send(SenderLoop loop, ProducerEffect.Send<SendCallback> send);
 
         void openStream(SenderLoop loop, String node, long streamId);
@@ -83,11 +85,12 @@ final class SenderLoop {
 
         void probeNode(String node);
 
-        /// Sends records anew whose partition is gone, or tells their senders.
+        /// Resends the records of a batch whose partition no longer exists, or fails their
+        /// callbacks.
         void resendDisplaced(ProducerEffect.Displaced<SendCallback> displaced);
     }
 
-    /// @param executor where they run: one thread
+    /// @param executor the single-threaded executor that runs the loop
     SenderLoop(
             ProducerCore<SendCallback> core,
             Transport transport,
@@ -107,7 +110,8 @@ final class SenderLoop {
         return stats;
     }
 
-    /// Why records wait, as of a moment ago; `null`: nothing failed. Any thread.
+    /// Returns the last error of the batches that are being retried, as of the last tick, or `null`
+    /// if there is none. Thread-safe.
     @Nullable ClientException lastFailure() {
         return switch (lastFailure) {
             case null -> null;
@@ -117,12 +121,13 @@ final class SenderLoop {
         };
     }
 
-    /// Whether the calling thread is the one of the turns, which must not wait for the producer.
+    /// Returns whether the caller is on the sender thread, where waiting for the producer would
+    /// deadlock.
     boolean isSenderThread() {
         return Thread.currentThread().equals(senderThread);
     }
 
-    /// Says that a partition has its first record since the loop last saw it empty.
+    /// Registers a partition that has received its first record since the loop last found it empty.
     void activate(ProducerTopicState.Partition partition) {
         activated.add(partition);
         wake();
@@ -133,18 +138,18 @@ final class SenderLoop {
         wake();
     }
 
-    /// Has a turn come soon.
+    /// Schedules an iteration of the loop, unless one is already scheduled.
     void wake() {
         if (isScheduled.compareAndSet(false, true)) {
             try {
                 executor.execute(this::run);
             } catch (RejectedExecutionException ignored) {
-                // The thread ends after the last turn.
+                // The executor is shut down only after the loop has terminated.
             }
         }
     }
 
-    /// Fails everything that is left and ends the turns.
+    /// Makes the loop fail all pending records with `cause` and terminate. Does not wait.
     void close(ClientException cause) {
         closeCause = cause;
         wake();
@@ -173,15 +178,19 @@ final class SenderLoop {
                 return;
             }
         } catch (Throwable e) {
-            // Nothing that can go wrong here is a state to go on from; the records must not hang.
-            LOG.error("the producer stopped on a defect", e);
-            cause = new ClientException.Closed("the producer stopped on a defect: " + e);
+            // The state may be inconsistent, so stop and fail the pending records instead of
+            // leaving them incomplete.
+            LOG.error("The producer stopped because of an internal error", e);
+            cause =
+                    new ClientException.Closed(
+                            "the producer stopped because of an internal error: " + e);
             closeCause = cause;
         }
         terminate(cause);
     }
 
-    /// Has a turn come at this time, unless one comes before: that one looks anew.
+    /// Schedules an iteration at `atNs`, unless an earlier one is scheduled, which will compute the
+    /// wakeup time again.
     private void scheduleWakeup(long atNs, long nowNs) {
         var pending = timer;
         if (pending != null) {
@@ -211,7 +220,8 @@ final class SenderLoop {
         }
     }
 
-    /// @return monotonic time at which to look again, if nothing happens before
+    /// Runs one iteration and returns the `System.nanoTime()` at which the next one is due if no
+    /// event arrives earlier.
     private long runOnce(long nowNs) {
         for (var event = events.poll(); event != null; event = events.poll()) {
             perform(event.on(core, nowNs));
@@ -237,8 +247,10 @@ final class SenderLoop {
         return wakeAtNs;
     }
 
-    /// @return when the partition's next batch is ready; `Long.MAX_VALUE` if not before something
-    ///   else happens
+    /// Passes the partition's ready batches to the core and fails its expired ones.
+    ///
+    /// @return the time at which the next batch is ready, or `Long.MAX_VALUE` if that depends on
+    ///   another event
     private long drainBatches(
             ProducerTopicState.Partition partition, long nowNs, boolean ignoreLinger) {
         while (true) {
@@ -278,9 +290,9 @@ final class SenderLoop {
         }
     }
 
-    /// Takes a partition's lock, but does not wait while a record is copied under it: the
-    /// connections are served here too. Whoever copies wakes the turns afterwards. A partition that
-    /// is never found free fills batches, and those need no lock.
+    /// Tries to take a partition's lock without blocking, because this thread also does network
+    /// I/O. If the lock is held, its holder wakes the loop afterwards. A partition whose lock is
+    /// always held still makes progress, because full batches are taken without the lock.
     private static boolean tryLock(ProducerTopicState.Partition partition) {
         if (partition.lock.tryLock()) {
             return true;
@@ -317,13 +329,14 @@ final class SenderLoop {
         }
     }
 
-    /// A node has a batch that it does not answer, or never will have it: whoever flushes need not
-    /// wait for it. Any thread.
+    /// Reports that a node has received an `acks=none` batch, or never will, so that a flush no
+    /// longer waits for it. Thread-safe.
     void onUnackedBatchReceived(long flushEpoch) {
         flushBarrier.onBatchCompleted(flushEpoch);
     }
 
-    /// The bytes that a request had, for the core's credit.
+    /// Reports the serialized size of a request, so that the core can release the excess credit
+    /// that it reserved.
     void onSent(long streamId, TopicPartition partition, int batchBytes, int requestBytes) {
         core.onSent(streamId, partition, batchBytes, requestBytes);
     }
@@ -378,7 +391,7 @@ final class SenderLoop {
         try {
             callback.onCompletion(receipt, failure);
         } catch (RuntimeException e) {
-            LOG.warn("a send callback threw", e);
+            LOG.warn("A producer callback threw an exception", e);
         }
     }
 
@@ -388,27 +401,33 @@ final class SenderLoop {
                     GrpcErrorMapper.toException(cause);
             case BatchFailure.TimedOut(boolean isOutcomeUnknown, RuntimeException last) ->
                     new ClientException.DeliveryTimeout(
-                            id.topic()
+                            "batch for "
+                                    + id.topic()
                                     + "-"
                                     + id.partition()
-                                    + ": not acknowledged within the delivery timeout"
-                                    + (isOutcomeUnknown ? ", perhaps stored" : ", not sent")
+                                    + " was not acknowledged within the delivery timeout"
+                                    + (isOutcomeUnknown
+                                            ? " and may have been stored"
+                                            : " and was not stored")
                                     + describeLastAttempt(last),
                             isOutcomeUnknown,
                             last);
             case BatchFailure.OutcomeUnknown(ClientException.Closed closeCause) -> closeCause;
             case BatchFailure.OutcomeUnknown(RuntimeException cause) ->
                     new ClientException.OutcomeUnknown(
-                            id.topic()
+                            "batch for "
+                                    + id.topic()
                                     + "-"
                                     + id.partition()
-                                    + ": perhaps stored; an attempt went unanswered, and then: "
+                                    + " may have been stored: an attempt got no response and can no"
+                                    + " longer be retried: "
                                     + cause.getMessage(),
                             cause);
         };
     }
 
-    /// The end of a message: what the last attempt failed with, if it did.
+    /// Returns a message suffix that describes the error of the last attempt, or an empty string if
+    /// `failure` is `null`.
     static String describeLastAttempt(@Nullable RuntimeException failure) {
         return switch (failure) {
             case null -> "";
@@ -427,7 +446,7 @@ final class SenderLoop {
         partitions.forEach(partition -> failRemaining(partition, reason));
     }
 
-    /// Fails what is left in a partition after the last turn.
+    /// Fails the batches that remain in a partition's accumulator after the loop has terminated.
     void failRemaining(ProducerTopicState.Partition partition, ClientException reason) {
         while (true) {
             ProducerBatch<SendCallback> batch;

@@ -10,57 +10,61 @@ import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 import java.util.function.Function;
 
-/// How values of a type become bytes, and back. Stateless, or at least good for any thread. Absent
-/// keys and values never come here.
+/// A serializer and deserializer for record keys or values of type `T`. Implementations must be
+/// thread-safe. They are never called with a `null` key or value.
 ///
-/// Those given here write and read the same bytes as Kafka's serializers of these types. A type of
-/// one's own takes two functions: [#of].
+/// The built-in instances use the same formats as Kafka's serializers for these types. Use [#of]
+/// for a custom type.
 ///
-/// @param <T> what programs work with
+/// @param <T> the application's key or value type
 public interface Serde<T> {
 
-    /// The bytes as they are. The array is not copied.
+    /// Passes byte arrays through without copying them.
     Serde<byte[]> BYTES = of(bytes -> bytes, bytes -> bytes);
 
-    /// Text in UTF-8.
+    /// Encodes strings as UTF-8.
     Serde<String> STRING =
             of(
                     text -> text.getBytes(StandardCharsets.UTF_8),
                     bytes -> new String(bytes, StandardCharsets.UTF_8));
 
-    /// 2 bytes, most significant first.
+    /// Encodes a `short` as 2 big-endian bytes.
     Serde<Short> SHORT =
             of(
                     number -> ByteBuffer.allocate(Short.BYTES).putShort(number).array(),
                     bytes -> wrapExactly(bytes, Short.BYTES).getShort());
 
-    /// 4 bytes, most significant first.
+    /// Encodes an `int` as 4 big-endian bytes.
     Serde<Integer> INTEGER =
             of(
                     number -> ByteBuffer.allocate(Integer.BYTES).putInt(number).array(),
                     bytes -> wrapExactly(bytes, Integer.BYTES).getInt());
 
-    /// 8 bytes, most significant first.
+    /// Encodes a `long` as 8 big-endian bytes.
     Serde<Long> LONG =
             of(
                     number -> ByteBuffer.allocate(Long.BYTES).putLong(number).array(),
                     bytes -> wrapExactly(bytes, Long.BYTES).getLong());
 
-    /// 8 bytes in the layout of IEEE 754, most significant first.
+    /// Encodes a `double` as 8 big-endian bytes in IEEE 754 format.
     Serde<Double> DOUBLE =
             of(
                     number -> ByteBuffer.allocate(Double.BYTES).putDouble(number).array(),
                     bytes -> wrapExactly(bytes, Double.BYTES).getDouble());
 
-    /// The 36 characters that people write.
+    /// Encodes a UUID as its 36-character string form.
     Serde<UUID> UUID = of(id -> STRING.serialize(id.toString()), Serde::uuid);
 
+    /// Serializes a non-null value.
     byte[] serialize(T value);
 
-    /// @throws IllegalArgumentException if the bytes are no such value
+    /// Deserializes a value.
+    ///
+    /// @throws IllegalArgumentException if the bytes are not a valid encoding
     T deserialize(byte[] bytes);
 
-    /// Two functions. The second throws an [IllegalArgumentException] for bytes that mean nothing.
+    /// Returns a serde that delegates to two functions. `deserializer` should throw
+    /// [IllegalArgumentException] for invalid bytes.
     static <T> Serde<T> of(Function<T, byte[]> serializer, Function<byte[], T> deserializer) {
         return new Serde<>() {
             @Override
@@ -75,9 +79,10 @@ public interface Serde<T> {
         };
     }
 
-    /// Messages of Protocol Buffers, nothing before or after them.
+    /// Returns a serde for a Protocol Buffers message type, without framing or a schema registry
+    /// prefix.
     ///
-    /// @param parser of the message's type: `Order.parser()`
+    /// @param parser the parser of the message type, such as `Order.parser()`
     static <T extends MessageLite> Serde<T> protobuf(Parser<T> parser) {
         return of(
                 MessageLite::toByteArray,
@@ -85,7 +90,8 @@ public interface Serde<T> {
                     try {
                         return parser.parseFrom(bytes);
                     } catch (InvalidProtocolBufferException e) {
-                        throw new IllegalArgumentException("no such message: " + e.getMessage(), e);
+                        throw new IllegalArgumentException(
+                                "invalid protobuf message: " + e.getMessage(), e);
                     }
                 });
     }
@@ -97,7 +103,10 @@ public interface Serde<T> {
     private static ByteBuffer wrapExactly(byte[] bytes, int sizeBytes) {
         if (bytes.length != sizeBytes) {
             throw new IllegalArgumentException(
-                    bytes.length + " bytes where a number has " + sizeBytes);
+                    "cannot deserialize a number: expected "
+                            + sizeBytes
+                            + " bytes, but got "
+                            + bytes.length);
         }
         return ByteBuffer.wrap(bytes);
     }

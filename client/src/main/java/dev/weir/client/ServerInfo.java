@@ -3,14 +3,18 @@ package dev.weir.client;
 
 import java.util.List;
 
-/// Who answered, and which limits hold there.
+/// The identity, version and protocol limits of a node.
 ///
-/// @param version of the node's program
-/// @param features names of what it supports
-/// @param maxBatchBytes largest record batch, inclusive
-/// @param initialProduceCreditBytes what a produce stream may send before its first answer
-/// @param maxInFlightBatches unanswered sequenced batches of one producer and partition
-/// @param maxFetchCreditBytes upper bound of a fetch stream's outstanding credit
+/// @param clusterId the ID of the node's cluster
+/// @param nodeId the ID of the node that responded
+/// @param version the node's Weir version
+/// @param features the names of the features that the node supports
+/// @param maxBatchBytes the maximum size of a record batch, inclusive
+/// @param initialProduceCreditBytes the flow-control credit of a new produce stream, which it may
+///   use before its first response
+/// @param maxInFlightBatches the maximum number of unacknowledged batches per idempotent producer
+///   and partition
+/// @param maxFetchCreditBytes the maximum outstanding flow-control credit of a fetch stream
 public record ServerInfo(
         String clusterId,
         int nodeId,

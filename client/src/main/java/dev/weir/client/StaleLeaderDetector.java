@@ -15,10 +15,11 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 
-/// Looks who leads the partitions that a reader hears nothing of: there may be nothing to read, or
-/// their leader hangs and does not know that another one leads by now.
+/// Detects when a [Reader] is fetching from a former leader, by looking up the leader of each
+/// partition that has been idle for 2 seconds. An idle partition may simply have no new records,
+/// but its node may also be hung and have been replaced.
 ///
-/// The reader's own, but for the answers, which come on a network thread.
+/// Not thread-safe: used by the polling thread. Lookup responses arrive on a network thread.
 final class StaleLeaderDetector {
 
     private static final long IDLE_NS = TimeUnit.SECONDS.toNanos(2);
@@ -30,9 +31,9 @@ final class StaleLeaderDetector {
         this.nodes = nodes;
     }
 
-    /// Asks where that is due, and takes the answers to earlier questions.
+    /// Evaluates the responses to earlier lookups and starts lookups for idle partitions.
     ///
-    /// @return what is better read from another node
+    /// @return the partitions that should be fetched from another node
     List<PartitionFetchState> check(Collection<PartitionFetchState> assignments, long nowNs) {
         var stale = new ArrayList<PartitionFetchState>();
         for (var response = responses.poll(); response != null; response = responses.poll()) {
@@ -68,7 +69,8 @@ final class StaleLeaderDetector {
                         && (partition.getLeaderEpoch() > assignment.cursor.leaderEpoch()
                                 || assignment.replica.isOutOfSync(partition))) {
                     stale.add(assignment);
-                    // The old leader may name itself when the reader looks up the new one.
+                    // The old leader may still report itself as leader, so use another node for the
+                    // next lookup.
                     nodes.rotateFrom(stream.node());
                 }
             }
@@ -98,7 +100,7 @@ final class StaleLeaderDetector {
 
                             @Override
                             public void onCompleted() {
-                                // The answer came before.
+                                // The response was handled in onNext.
                             }
                         });
     }

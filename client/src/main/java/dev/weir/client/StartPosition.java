@@ -1,32 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
-/// Where reading a partition begins.
+/// The position at which to start reading a partition: the earliest offset, the latest offset, a
+/// given offset or a timestamp.
 public sealed interface StartPosition {
 
+    /// Starts at the log start offset.
     StartPosition EARLIEST = new Earliest();
+
+    /// Starts at the high watermark.
     StartPosition LATEST = new Latest();
 
-    /// The log start offset.
+    /// The log start offset, which is the oldest retained record.
     record Earliest() implements StartPosition {}
 
-    /// The high watermark: only what is committed from now on.
+    /// The high watermark, so that only records committed from now on are read.
     record Latest() implements StartPosition {}
 
-    /// @param offset first offset wanted, inclusive
+    /// An explicit offset.
+    ///
+    /// @param offset the first offset to read, inclusive
     record AtOffset(long offset) implements StartPosition {}
 
-    /// The first record stamped at or after a time; the high watermark if there is none.
+    /// The first record whose timestamp is at or after the given time, or the high watermark if
+    /// there is none.
     ///
     /// @param timestampMs milliseconds since the Unix epoch
     record AtTimestamp(long timestampMs) implements StartPosition {}
 
-    /// A given offset.
+    /// Returns the position of the given offset, inclusive.
     static StartPosition at(long offset) {
         return new AtOffset(offset);
     }
 
-    /// A given time, in milliseconds since the Unix epoch.
+    /// Returns the position of the first record at or after a time, in milliseconds since the Unix
+    /// epoch.
     static StartPosition atTimestamp(long timestampMs) {
         return new AtTimestamp(timestampMs);
     }

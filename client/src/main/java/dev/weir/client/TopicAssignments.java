@@ -9,10 +9,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/// Topics that a reader reads whole, and which partitions that means now. The reader's own.
+/// Tracks the topics that are assigned to a [Reader] as a whole, and computes which partitions to
+/// add or remove when such a topic grows or is re-created.
+///
+/// Not thread-safe: used by the polling thread.
 final class TopicAssignments {
 
-    /// How long a topic that is gone is waited for: who deletes one often makes it again.
+    /// How long to wait for a deleted topic to reappear, because topics are often deleted in order
+    /// to re-create them.
     private static final long RECREATION_GRACE_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final Map<String, TopicState> topics = new HashMap<>();
@@ -27,10 +31,10 @@ final class TopicAssignments {
         }
     }
 
-    /// What is different from before.
+    /// The effect of a metadata update on the assignment.
     ///
-    /// @param removed nobody serves these any more
-    /// @param added to be read from their first record
+    /// @param removed the partitions that no longer exist
+    /// @param added the new partitions, to be read from their first record
     record Change(List<TopicPartition> removed, List<TopicPartition> added) {
 
         static final Change NONE = new Change(List.of(), List.of());
@@ -40,19 +44,19 @@ final class TopicAssignments {
         topics.put(topic.getTopic(), new TopicState(topic));
     }
 
-    /// @return the partitions that it had
+    /// Stops tracking a topic and returns its partitions.
     List<TopicPartition> remove(String topic) {
         var state = topics.remove(topic);
         return state == null ? List.of() : partitions(state.latest, 0);
     }
 
-    /// How many partitions a topic is taken to have; 0: it is not read whole.
+    /// Returns the last known partition count, or 0 if the topic is not assigned as a whole.
     int partitionCount(String topic) {
         var state = topics.get(topic);
         return state == null ? 0 : state.latest.getPartitions();
     }
 
-    /// Somebody says how many partitions a topic has.
+    /// Applies a reported topic ID and partition count, unless newer metadata is already known.
     Change update(TopicPartitions latest) {
         var state = topics.get(latest.getTopic());
         if (state == null || latest.getMetadataOffset() < state.latest.getMetadataOffset()) {
@@ -66,9 +70,9 @@ final class TopicAssignments {
                 : new Change(partitions(before, 0), partitions(latest, 0));
     }
 
-    /// Nobody knows a topic.
+    /// Records that a topic was reported as unknown.
     ///
-    /// @return whether to wait for it
+    /// @return whether the grace period for re-creating it is still running
     boolean shouldAwaitRecreation(String topic, long nowNs) {
         var state = topics.get(topic);
         if (state == null) {

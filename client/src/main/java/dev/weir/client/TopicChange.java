@@ -4,10 +4,10 @@ package dev.weir.client;
 import java.util.List;
 import java.util.Map;
 
-/// What to change in a topic: all of it or nothing.
+/// A change to a topic's partition count and configuration. It is applied atomically.
 ///
-/// @param partitions the new total; 0 leaves it
-/// @param setConfigs values by key
-/// @param removeConfigs keys that fall back to their default
+/// @param partitions the new total number of partitions, or 0 to keep the current number
+/// @param setConfigs the configuration values to set, by key
+/// @param removeConfigs the configuration keys to reset to their defaults
 public record TopicChange(
         int partitions, Map<String, String> setConfigs, List<String> removeConfigs) {}

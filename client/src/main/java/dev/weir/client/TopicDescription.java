@@ -5,12 +5,14 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 
-/// One topic, as the metadata has it.
+/// A topic's partitions, replicas and configuration, from the cluster metadata.
 ///
-/// @param id 32 hexadecimal digits
-/// @param partitions ascending
-/// @param configs every key that applies to the topic
-/// @param metadataOffset what the description is true at
+/// @param name the topic name
+/// @param id the topic ID, as 32 hexadecimal digits
+/// @param isInternal whether the cluster manages the topic for its own use
+/// @param partitions the partitions in ascending order
+/// @param configs the effective value of every configuration key that applies to the topic
+/// @param metadataOffset the metadata offset that the description reflects
 public record TopicDescription(
         String name,
         String id,
@@ -19,17 +21,24 @@ public record TopicDescription(
         List<ConfigValue> configs,
         long metadataOffset) {
 
-    /// One partition.
+    /// The leader, replicas and offsets of one partition.
     ///
-    /// @param leader node id; empty while no replica can lead
-    /// @param leaderAddress `HOST:PORT`; empty while no replica can lead
-    /// @param replicas node ids, the preferred leader first
-    /// @param isr node ids of the in-sync replicas
-    /// @param elr node ids that may lead when no in-sync replica can
-    /// @param recovering node ids whose restart lost what was in memory only: while ISR and ELR are
-    ///   empty nobody leads until all of them are back
-    /// @param logStartOffset inclusive; empty when the leader did not answer
-    /// @param highWatermark exclusive; empty when the leader did not answer
+    /// @param partition the partition index
+    /// @param leader the leader's node ID, or empty if the partition has no leader
+    /// @param leaderAddress the leader's `HOST:PORT`, or an empty string if the partition has no
+    ///   leader
+    /// @param leaderEpoch the leader epoch
+    /// @param partitionEpoch the version of the partition's metadata
+    /// @param replicas the node IDs of all replicas, with the preferred leader first
+    /// @param isr the node IDs of the in-sync replicas
+    /// @param elr the node IDs of the eligible leader replicas (KIP-966), which can be elected when
+    ///   no in-sync replica is available
+    /// @param recovering the node IDs of replicas that lost unflushed data in a restart. While the
+    ///   ISR and ELR are empty, no leader is elected until all of them are back.
+    /// @param logStartOffset the first retained offset, inclusive; empty if the leader did not
+    ///   respond
+    /// @param highWatermark the end of the committed records, exclusive; empty if the leader did
+    ///   not respond
     public record Partition(
             int partition,
             OptionalInt leader,

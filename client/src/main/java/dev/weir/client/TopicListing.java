@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
-/// One line of a list of topics.
+/// The summary of a topic that [Admin] returns when listing topics.
 ///
-/// @param id 32 hexadecimal digits
-/// @param isInternal whether the cluster keeps it for itself
+/// @param name the topic name
+/// @param id the topic ID, as 32 hexadecimal digits
+/// @param partitions the number of partitions
+/// @param replicationFactor the number of replicas per partition
+/// @param isInternal whether the cluster manages the topic for its own use
 public record TopicListing(
         String name, String id, int partitions, int replicationFactor, boolean isInternal) {}

@@ -1,20 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
-/// One partition of a topic.
+/// Identifies a partition by topic name and partition index.
 ///
-/// @param topic its name
-/// @param partition from 0
+/// @param topic the topic name
+/// @param partition the zero-based partition index
 public record TopicPartition(String topic, int partition) {
 
-    /// Refuses negative partitions.
+    /// Validates the partition index.
+    ///
+    /// @throws IllegalArgumentException if `partition` is negative
     public TopicPartition {
         if (partition < 0) {
-            throw new IllegalArgumentException("partition " + partition + " < 0");
+            throw new IllegalArgumentException(
+                    "partition must not be negative, but is " + partition);
         }
     }
 
-    /// `topic-partition`, as Kafka writes it.
+    /// Returns `topic-partition`, the same format as Kafka's.
     @Override
     public String toString() {
         return topic + "-" + partition;

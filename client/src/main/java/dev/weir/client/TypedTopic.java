@@ -5,18 +5,21 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.List;
 
-/// A topic whose keys and values are of known types: makes the records that a [Producer] sends, and
-/// reads those that a [Consumer] or [Reader] returns.
+/// A topic name with serdes for its keys and values. It serializes records for a [Producer] and
+/// deserializes the records that a [Consumer] or [Reader] returns.
 ///
-/// @param name of the topic
-/// @param keys how keys are written
-/// @param values how values are written
+/// @param <K> the key type
+/// @param <V> the value type
+/// @param name the topic name
+/// @param keys the serde for keys
+/// @param values the serde for values
 public record TypedTopic<K, V>(String name, Serde<K> keys, Serde<V> values) {
 
-    /// A record to send, stamped when it is sent.
+    /// Serializes a key and value into a record for this topic, without an explicit partition,
+    /// headers or timestamp.
     ///
-    /// @param key `null`: none
-    /// @param value `null`: none (a tombstone in a compacted topic)
+    /// @param key the key, or `null` for none
+    /// @param value the value, or `null` for none (a tombstone in a compacted topic)
     public ProducerRecord record(@Nullable K key, @Nullable V value) {
         return new ProducerRecord(
                 name,
@@ -27,19 +30,19 @@ public record TypedTopic<K, V>(String name, Serde<K> keys, Serde<V> values) {
                 null);
     }
 
-    /// The key of a record, read from its bytes at each call.
+    /// Deserializes a record's key. The result is not cached.
     ///
-    /// @return `null`: it has none
-    /// @throws IllegalArgumentException if the bytes are no such key
+    /// @return the key, or `null` if the record has none
+    /// @throws IllegalArgumentException if the key cannot be deserialized
     public @Nullable K key(ConsumerRecord fetched) {
         var bytes = fetched.record().keyBytes();
         return bytes == null ? null : keys.deserialize(bytes);
     }
 
-    /// The value of a record, read from its bytes at each call.
+    /// Deserializes a record's value. The result is not cached.
     ///
-    /// @return `null`: it has none
-    /// @throws IllegalArgumentException if the bytes are no such value
+    /// @return the value, or `null` if the record has none
+    /// @throws IllegalArgumentException if the value cannot be deserialized
     public @Nullable V value(ConsumerRecord fetched) {
         var bytes = fetched.record().valueBytes();
         return bytes == null ? null : values.deserialize(bytes);

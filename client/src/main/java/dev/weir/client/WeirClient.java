@@ -6,11 +6,14 @@ import io.grpc.ManagedChannel;
 import java.util.Optional;
 import java.util.function.Function;
 
-/// A cluster as one program sees it: connections that its consumers, readers and admin share, and
-/// producers with connections of their own.
+/// The entry point of the Java client. It manages the connections to one cluster and creates
+/// [Producer], [Consumer], [Reader] and [Admin] instances.
 ///
-/// Connects when something is first asked. Any thread. Close producers, consumers and readers
-/// first; what a producer has left fails otherwise.
+/// Connections are opened on first use. Consumers, readers and admin clients share them, and each
+/// producer has its own. Close producers, consumers and readers before the client; otherwise a
+/// producer's pending records fail.
+///
+/// Thread-safe.
 public final class WeirClient implements AutoCloseable {
 
     private final ConnectionConfig config;
@@ -29,7 +32,8 @@ public final class WeirClient implements AutoCloseable {
         this.producerConnections = producerConnections;
     }
 
-    /// A client over plaintext HTTP/2.
+    /// Creates a client that uses plaintext HTTP/2. It does not contact the cluster until the first
+    /// request.
     public static WeirClient connect(ConnectionConfig config) {
         var channels = new NettyChannelFactory(config, "weir-client-io");
         return new WeirClient(
@@ -39,66 +43,73 @@ public final class WeirClient implements AutoCloseable {
                 nodes -> ProducerConnections.dedicated(config, nodes));
     }
 
-    /// A client over connections that the program makes itself: with its own credentials, or within
-    /// a process.
+    /// Creates a client whose gRPC channels the application supplies, for example to add
+    /// credentials or to use an in-process transport. Producers share these channels.
     ///
-    /// @param connect opens a channel to an address, once each; the client closes it
+    /// @param config the connection settings
+    /// @param connect opens a channel to an address; the client caches the channel and closes it
     public static WeirClient withChannelFactory(
             ConnectionConfig config, Function<String, ManagedChannel> connect) {
         return new WeirClient(config, connect, () -> {}, ProducerConnections::shared);
     }
 
-    /// A client for addresses `HOST:PORT[,HOST:PORT..]`.
+    /// Creates a client with the default connection settings.
+    ///
+    /// @param bootstrapServers a comma-separated list of `HOST:PORT` addresses
     public static WeirClient connect(String bootstrapServers) {
         return connect(ConnectionConfig.of(bootstrapServers));
     }
 
-    /// A new producer, with a thread and connections of its own.
+    /// Creates a producer with its own sender thread and, unless the client uses
+    /// [#withChannelFactory], its own connections. The caller must close it.
     public Producer producer(ProducerConfig producerConfig) {
         return new Producer(producerConfig, config, producerConnections.apply(nodes));
     }
 
-    /// A new reader, which reads nothing yet.
+    /// Creates a reader with no assigned partitions. The caller must close it.
     public Reader reader(ReaderConfig readerConfig) {
         return new Reader(readerConfig, FetchErrorPolicy.UNASSIGN, config, nodes);
     }
 
-    /// A new member of a consumer group, which begins to join. Has a thread of its own, which keeps
-    /// its place in the group.
+    /// Creates a consumer, which starts joining its group immediately. A background thread
+    /// maintains the membership. The caller must close the consumer.
     public Consumer consumer(ConsumerConfig consumerConfig) {
         return consumer(consumerConfig, new ConsumerRebalanceListener() {});
     }
 
-    /// The same, with somebody who is told which partitions come and go.
+    /// Like [#consumer(ConsumerConfig)], with a listener that is notified when partitions are
+    /// assigned, revoked or lost.
     public Consumer consumer(ConsumerConfig consumerConfig, ConsumerRebalanceListener listener) {
         return new Consumer(consumerConfig, listener, config, nodes);
     }
 
-    /// A new writer of copies, for batches that have their offsets already.
+    /// Creates a writer for batches that are copied from another log and keep their offsets. The
+    /// caller must close it.
     public OffsetPreservingWriter offsetPreservingWriter() {
         return new OffsetPreservingWriter(nodes, config);
     }
 
-    /// Administration. Needs no closing.
+    /// Returns an admin client. It shares this client's connections and does not need to be closed.
     public Admin admin() {
         return new Admin(config, nodes);
     }
 
-    /// Why a call, a reader or a consumer of this client waits: what its last attempt failed with,
-    /// while it goes on trying. For whoever wonders; empty while all goes well. A producer has its
-    /// own, [Producer#lastFailure].
+    /// Returns the last error of a call, reader or consumer that is still retrying, to help
+    /// diagnose a stalled client. A request without a response for over a second is also reported.
+    /// Returns empty otherwise. For producers, use [Producer#lastFailure].
     public Optional<ClientException> lastFailure() {
         return nodes.pendingAttempts().anyFailure();
     }
 
-    /// Closes all connections. Calls under way fail.
+    /// Closes all connections, and any open producers without flushing them. Calls in progress
+    /// fail.
     @Override
     public void close() {
         nodes.close();
         try {
             transport.close();
         } catch (Exception e) {
-            throw new IllegalStateException("transport did not close", e);
+            throw new IllegalStateException("failed to close the client's transport", e);
         }
     }
 }

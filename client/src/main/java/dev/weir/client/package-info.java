@@ -1,11 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Producer, consumer, reader and administration over the public API `weir.v1`.
+/// The Java client for Weir, built on the gRPC API `weir.v1`.
 ///
-/// This package is the shell: threads, clocks, channels and streams. What it decides, it decides in
-/// [dev.weir.client.core]. A [dev.weir.client.Producer]'s sending state belongs to its one sender
-/// thread; a [dev.weir.client.Reader]'s to the thread that polls; a [dev.weir.client.Consumer]'s
-/// place in its group to a monitor. It must not see any module of the server.
+/// Start with [WeirClient], which owns the connections to a cluster and creates:
+///
+/// - [Producer], which writes records;
+/// - [Consumer], which reads as a member of a consumer group;
+/// - [Reader], which reads manually assigned partitions without a group;
+/// - [Admin], which manages topics, configuration, groups and the cluster.
+///
+/// Failures are reported as [ClientException].
+///
+/// This package contains the threads, clocks, channels and streams, and [dev.weir.client.core]
+/// contains the I/O-free logic that they drive. A producer's sending state is confined to its
+/// sender thread and a reader's state to the polling thread. A consumer's group membership is
+/// guarded by a monitor. The package must not depend on any server module.
 @NullMarked
 package dev.weir.client;
 

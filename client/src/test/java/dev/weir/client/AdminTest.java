@@ -41,7 +41,8 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Administration over an in-process transport. The first bootstrap address is nobody's.
+/// Tests the responses, errors and retries of [Admin] against fake services on an in-process
+/// transport. The first bootstrap address is unreachable.
 @Timeout(30)
 class AdminTest {
 

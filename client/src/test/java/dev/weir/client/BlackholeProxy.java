@@ -12,11 +12,12 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 
-/// Passes bytes on to a node until it is muted: then nothing arrives, nothing is said, and no new
-/// connection comes about, as if packets were lost.
+/// A TCP proxy that simulates total packet loss. It forwards bytes to a node until [#mute] is
+/// called. After that, it forwards nothing, leaves existing connections open, and lets new
+/// connection attempts hang.
 final class BlackholeProxy implements AutoCloseable {
 
-    /// More than a queue of length 1 takes.
+    /// The number of connections needed to overflow an accept backlog of 1, with a margin.
     private static final int FILLERS = 8;
 
     private final ServerSocket listener;
@@ -42,7 +43,8 @@ final class BlackholeProxy implements AutoCloseable {
     void mute() {
         isMuted = true;
         try {
-            // The one accept that waits takes the first of them, and nobody the others.
+            // Fill the accept backlog. The pending accept call takes the first connection, and the
+            // others are never accepted.
             for (int i = 0; i < FILLERS; i++) {
                 var filler = SocketChannel.open();
                 filler.configureBlocking(false);
@@ -68,7 +70,7 @@ final class BlackholeProxy implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            // Closed.
+            // The proxy was closed.
         }
     }
 
@@ -86,7 +88,7 @@ final class BlackholeProxy implements AutoCloseable {
             }
             to.close();
         } catch (IOException e) {
-            // The other direction closed it.
+            // The thread for the other direction closed the socket.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

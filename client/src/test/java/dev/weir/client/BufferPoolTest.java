@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
+/// Tests when [BufferPool] wakes a thread that is waiting for memory.
 class BufferPoolTest {
 
     private static final int ARRAY_BYTES = 100;

@@ -12,6 +12,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 
 import org.junit.jupiter.api.Test;
 
+/// Enforces the dependency rules of the client's packages with ArchUnit.
 class ClientArchitectureTest {
 
     private static final JavaClasses CLASSES =

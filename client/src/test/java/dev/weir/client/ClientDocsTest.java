@@ -19,7 +19,8 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// What `docs/clients.md` says is there.
+/// Checks that the code samples, test references, settings and metrics in `docs/guides/clients.md`
+/// match the code.
 class ClientDocsTest {
 
     private static final Path ROOT = Path.of("..");
@@ -30,19 +31,19 @@ class ClientDocsTest {
 
     @BeforeAll
     static void read() {
-        page = read(ROOT.resolve("docs/clients.md"));
+        page = read(ROOT.resolve("docs/guides/clients.md"));
     }
 
     @Test
     void everyCodeSampleIsCompiled() {
-        var samplesSource = withoutSpace(source("Tour"));
+        var samplesSource = withoutSpace(source("DocSamples"));
         var samples =
                 CODE_SAMPLE
                         .matcher(page)
                         .results()
                         .map(found -> found.group(1))
-                        // The whole program at the top is run as its reader runs it, by
-                        // OtherProjectIT.
+                        // The complete program at the top of the page is run by
+                        // DownstreamProjectIT instead.
                         .filter(sample -> !sample.contains("void main("))
                         .toList();
 
@@ -84,7 +85,7 @@ class ClientDocsTest {
     void everySettingHasWithMethod(Class<?> config) throws Exception {
         for (var setting : config.getRecordComponents()) {
             var name = setting.getName();
-            if (!name.equals("bootstrap")) {
+            if (!name.equals("bootstrapServers")) {
                 var with = "with" + name.substring(0, 1).toUpperCase(Locale.ROOT);
                 assertThat(config.getMethod(with + name.substring(1), setting.getType()))
                         .returns(config, Method::getReturnType);
@@ -99,7 +100,7 @@ class ClientDocsTest {
                 .containsAll(
                         Stream.of(ConsumerConfig.class.getRecordComponents())
                                 .map(RecordComponent::getName)
-                                .filter(name -> !name.equals("group"))
+                                .filter(name -> !name.equals("groupId"))
                                 .toList());
     }
 
@@ -116,7 +117,7 @@ class ClientDocsTest {
         return text.replaceAll("\\s+", "");
     }
 
-    /// The source of a class, whichever module it is in.
+    /// Returns the source code of a class in any module.
     private static String source(String simpleName) {
         try (var modules = Files.list(ROOT)) {
             return modules.map(module -> module.resolve("src"))

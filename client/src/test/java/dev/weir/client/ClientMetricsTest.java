@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Timeout;
 import java.time.Duration;
 import java.util.stream.StreamSupport;
 
-/// Meters show what was sent and read.
+/// Tests that [ClientMetrics] reports the records that were produced and consumed.
 @Timeout(60)
 class ClientMetricsTest {
 
@@ -52,7 +52,7 @@ class ClientMetricsTest {
         }
     }
 
-    /// Of a timer: how often.
+    /// Returns the first measurement of a meter, which for a timer is its count.
     private double value(String name) {
         return StreamSupport.stream(registry.get(name).meter().measure().spliterator(), false)
                 .findFirst()

@@ -18,8 +18,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 
-/// No commit covers a record that the program did not get. Ten records a batch; the third batch is
-/// damaged from its sixth record on.
+/// Tests that a consumer never commits past a record that the application has not processed. The
+/// log has four batches of ten records, and the third batch is corrupt from its sixth record
+/// onwards.
 @Timeout(60)
 class CommittedPositionTest {
 
@@ -56,7 +57,7 @@ class CommittedPositionTest {
                         .isInstanceOfSatisfying(
                                 ClientException.CorruptBatch.class,
                                 e -> assertThat(e.nextOffset()).hasValue(30))
-                        .hasMessageStartingWith("t-0: the batch at offset 20 is damaged");
+                        .hasMessageStartingWith("t-0: the batch at offset 20 is corrupt");
             }
             assertThat(consumer.position(P0)).hasValue(25);
         }

@@ -23,7 +23,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
-/// A handler that works on many partitions at a time.
+/// Tests [Consumer#run], which calls a handler concurrently for several partitions, against a
+/// [FakeNode].
 @Timeout(60)
 class ConsumerRunTest {
 

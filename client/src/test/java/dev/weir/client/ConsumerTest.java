@@ -28,7 +28,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
-/// A consumer over the real wire, against a node and a coordinator that do what the test says.
+/// Tests [Consumer] over loopback gRPC against a [FakeNode] and a [FakeGroupCoordinator].
 @Timeout(60)
 class ConsumerTest {
 
@@ -253,7 +253,7 @@ class ConsumerTest {
         append(0, 0, 30);
         try (var consumer = consumer(manual())) {
             values(consumer, 10);
-            group.committed.put(0, 20L); // by whoever had it meanwhile
+            group.committed.put(0, 20L); // committed by another member in the meantime
             group.removeMember();
 
             pollUntil(consumer, () -> listenerEvents.size() == 3);
@@ -350,7 +350,7 @@ class ConsumerTest {
         }
     }
 
-    /// Deleted after its leader was looked up, and made again.
+    /// The topic is deleted and re-created after the consumer has looked up its leader.
     @Test
     void topicDeletionDuringSubscribeDoesNotFailPoll() {
         append(0, 0, 10);

@@ -9,14 +9,14 @@ import dev.weir.record.RecordBatchFormat;
 import java.util.Arrays;
 import java.util.List;
 
-/// Batches whose CRC is right and whose content is not.
+/// Builds record batches that have a valid CRC but malformed records.
 final class CorruptBatchFixtures {
 
     private CorruptBatchFixtures() {}
 
-    /// Records of one byte, of which one contradicts the format.
+    /// Returns a batch of records with one-byte values, one of which has an invalid length.
     ///
-    /// @param firstCorruptIndex the first that cannot be read
+    /// @param firstCorruptIndex the index of the first record that cannot be read
     static byte[] withRecords(int count, int firstCorruptIndex) {
         var builder = new RecordBatchBuilder(Compression.NONE, 10_000);
         for (int i = 0; i < count; i++) {

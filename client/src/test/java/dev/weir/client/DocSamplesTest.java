@@ -10,7 +10,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/// The programs of `docs/clients.md`, which [DocSamples] has: [ClientDocsTest] compares them.
+/// Runs the code samples in [DocSamples] against a [FakeNode]. [ClientDocsTest] checks that they
+/// match `docs/guides/clients.md`.
 @Timeout(60)
 class DocSamplesTest {
 

@@ -27,32 +27,33 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 
-/// Pushes a batch at a time, within the credit; looks for more whenever it hears something or
-/// [#pushMore] is called.
+/// A fake fetch service that pushes one batch per response while the stream has credit. It checks
+/// for new batches whenever it receives a request or [#pushMore] is called.
 final class FakeFetchService extends FetchServiceGrpc.FetchServiceImplBase {
 
     private final FakeNode node;
     private final Queue<Stream> streams = new ConcurrentLinkedQueue<>();
 
-    /// What the wire does to a batch.
+    /// Applied to each batch before it is sent, to simulate corruption in transit.
     volatile UnaryOperator<byte[]> wireTransform = bytes -> bytes;
 
-    /// Batches that were pushed.
+    /// The number of batches that have been pushed.
     final AtomicInteger pushes = new AtomicInteger();
 
-    /// Most bytes that were ever on their way.
+    /// The largest number of bytes that were pushed but not yet returned as credit.
     volatile long maxOutstandingBytes;
 
-    /// Whom it names, instead of pushing, to readers that say their rack.
+    /// If set, readers that give a rack are redirected to this replica instead of receiving
+    /// records.
     volatile @Nullable PreferredReadReplica preferredReplica;
 
-    /// Whether it serves nobody who takes it for a follower.
+    /// Whether to reject subscriptions that request to fetch from a follower.
     volatile boolean rejectsFollowerFetch;
 
-    /// What the next subscription hears in place of records.
+    /// If set, the next subscription is rejected with this error.
     final AtomicReference<com.google.rpc.@Nullable Status> nextRejection = new AtomicReference<>();
 
-    /// Whether it pushes nothing.
+    /// Whether pushing is suspended.
     volatile boolean isMuted;
 
     FakeFetchService(FakeNode node) {
@@ -79,7 +80,7 @@ final class FakeFetchService extends FetchServiceGrpc.FetchServiceImplBase {
         observer.onCompleted();
     }
 
-    /// Streams that were opened.
+    /// Returns the number of streams that have been opened.
     int streams() {
         return streams.size();
     }

@@ -23,33 +23,34 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
-/// A group with one member and a coordinator that does what the test says. Several nodes may serve
-/// it.
+/// A scriptable fake coordinator of a group with one member. Several [FakeNode]s can share one
+/// instance.
 final class FakeGroupCoordinator extends GroupServiceGrpc.GroupServiceImplBase {
 
-    /// What to do with a commit.
+    /// How to handle an offset commit.
     enum Reaction {
         STORE,
-        /// Store it, then cut the stream instead of answering.
+        /// Stores the offsets, then breaks the stream without responding.
         STORE_THEN_DISCONNECT,
-        /// NOT_ENOUGH_REPLICAS, with a delay to wait.
+        /// Responds with `NOT_ENOUGH_REPLICAS` and a retry delay.
         RETRIABLE_ERROR,
-        /// FENCED_MEMBER_EPOCH.
+        /// Responds with `FENCED_MEMBER_EPOCH`.
         FENCED
     }
 
     final List<MemberJoin> joins = new CopyOnWriteArrayList<>();
 
-    /// Acknowledged epochs, commits as `partition@offset`, and `leave`, in the order of arrival.
+    /// The acknowledged epochs, commits (as `partition@offset`) and `leave` requests, in order of
+    /// arrival.
     final List<String> received = new CopyOnWriteArrayList<>();
 
     final Map<Integer, Long> committed = new ConcurrentHashMap<>();
     volatile Function<MemberCommit, Reaction> reaction = _ -> Reaction.STORE;
 
-    /// Ends each attempt to join; `null`: members are welcome.
+    /// The error with which every join is rejected, or `null` to accept joins.
     volatile com.google.rpc.Status rejection;
 
-    /// The one topic that there is to read.
+    /// The topic whose partitions are assigned.
     volatile String topic = "t";
 
     private final Queue<Stream> streams = new ConcurrentLinkedQueue<>();
@@ -58,12 +59,12 @@ final class FakeGroupCoordinator extends GroupServiceGrpc.GroupServiceImplBase {
     private volatile String memberId = "";
     private volatile List<Integer> assigned;
 
-    /// @param assigned partitions that the member gets when it joins
+    /// Creates a coordinator that assigns these partitions to the member when it joins.
     FakeGroupCoordinator(Integer... assigned) {
         this.assigned = List.of(assigned);
     }
 
-    /// Gives the member these partitions and no others.
+    /// Replaces the member's assignment, and returns the new member epoch.
     int assign(Integer... partitions) {
         assigned = List.of(partitions);
         int next = epoch.incrementAndGet();
@@ -71,12 +72,13 @@ final class FakeGroupCoordinator extends GroupServiceGrpc.GroupServiceImplBase {
         return next;
     }
 
-    /// Breaks all streams. The member may come back.
+    /// Breaks all streams. The member can reconnect with its member ID.
     void disconnectAll() {
         streams.forEach(stream -> stream.end(Status.UNAVAILABLE.asRuntimeException()));
     }
 
-    /// Lets another stream of the member take over, as if it had been on its way for long.
+    /// Ends the streams with `MEMBER_MOVED`, as if a delayed stream of the same member had replaced
+    /// them.
     void moveMember() {
         streams.forEach(
                 stream ->
@@ -85,7 +87,7 @@ final class FakeGroupCoordinator extends GroupServiceGrpc.GroupServiceImplBase {
                                         FakeNode.status(Status.Code.ABORTED, "MEMBER_MOVED", 0))));
     }
 
-    /// Forgets the member, as if its session had timed out.
+    /// Removes the member, as if its session had timed out.
     void removeMember() {
         memberId = "";
         streams.forEach(stream -> stream.end(unknownMember()));

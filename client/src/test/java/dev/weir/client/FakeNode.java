@@ -42,35 +42,35 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
-/// A node written by hand: the real wire over loopback, logs in memory that survive [#kill] and
-/// [#start], and a say in what becomes of each request.
+/// A scriptable fake node that serves the gRPC API on a loopback port. Its in-memory logs survive
+/// [#kill] and [#start], and a test can choose how each produce request is handled.
 final class FakeNode implements AutoCloseable {
 
-    /// What to do with a produce request.
+    /// How to handle a produce request.
     enum Reaction {
         ACCEPT,
-        /// Append, then cut the stream instead of answering.
+        /// Appends the batch, then breaks the stream without responding.
         APPEND_THEN_DISCONNECT,
-        /// Cut the stream and append nothing.
+        /// Breaks the stream without appending the batch.
         DISCONNECT,
-        /// Say nothing, ever.
+        /// Never responds.
         IGNORE,
-        /// NOT_ENOUGH_REPLICAS, with a delay to wait.
+        /// Responds with `NOT_ENOUGH_REPLICAS` and a retry delay.
         RETRIABLE_ERROR,
-        /// CORRUPT_BATCH.
+        /// Responds with `CORRUPT_BATCH`.
         FATAL_ERROR,
-        /// NOT_LEADER, in the epoch of [#leaderEpoch].
+        /// Responds with `NOT_LEADER` and the epoch in [FakeNode#leaderEpoch].
         NOT_LEADER
     }
 
-    /// A request as it came.
+    /// The producer fields and partition of a received produce request.
     record ReceivedRequest(long producerId, int epoch, int baseSequence, int partition) {}
 
     final Map<String, List<FakePartition>> topics = new ConcurrentHashMap<>();
     final Queue<ReceivedRequest> received = new ConcurrentLinkedQueue<>();
     final AtomicInteger overruns = new AtomicInteger();
 
-    /// Each fails one `InitProducer` call.
+    /// Errors for the next `InitProducer` calls, one per call.
     final Queue<Throwable> initProducerFailures = new ConcurrentLinkedQueue<>();
 
     final AtomicLong nextProducerId = new AtomicLong(1_000);
@@ -78,7 +78,7 @@ final class FakeNode implements AutoCloseable {
     final FakeFetchService fetch = new FakeFetchService(this);
     volatile Function<ProduceRequest, Reaction> reaction = _ -> Reaction.ACCEPT;
 
-    /// Whom descriptions name; empty: this node.
+    /// The leader address in topic descriptions, or empty for this node's address.
     volatile String leaderAddress = "";
 
     volatile int leaderEpoch;
@@ -96,7 +96,7 @@ final class FakeNode implements AutoCloseable {
         this(new FakeGroupCoordinator());
     }
 
-    /// A node that passes members on to a group's coordinator.
+    /// Creates and starts a node that serves the given group coordinator.
     FakeNode(FakeGroupCoordinator group) throws IOException {
         this.group = group;
         start();
@@ -115,7 +115,7 @@ final class FakeNode implements AutoCloseable {
         port = server.getPort();
     }
 
-    /// Cuts every connection; nothing more is answered.
+    /// Stops the server and closes all connections immediately.
     void kill() {
         try {
             server.shutdownNow().awaitTermination();
@@ -228,7 +228,8 @@ final class FakeNode implements AutoCloseable {
                                 .setLeaderEpoch(leaderEpoch)
                                 .addReplicas(1)
                                 .addIsr(1)
-                                // A node knows the ends of what it leads.
+                                // A node reports high watermarks only for the partitions that it
+                                // leads.
                                 .mergeFrom(
                                         leaderAddress.isEmpty()
                                                 ? highWatermark(partitions.get(i))
@@ -243,7 +244,7 @@ final class FakeNode implements AutoCloseable {
         }
     }
 
-    /// A topic's id, from which its name can be told.
+    /// Returns a topic ID from which [#name] can recover the topic's name.
     static ByteString topicId(String name) {
         return ByteString.copyFromUtf8("%-16s".formatted(name));
     }

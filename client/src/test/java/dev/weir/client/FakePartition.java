@@ -14,13 +14,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// One partition's log in memory, with the sequence rules of a real one.
+/// An in-memory partition log that checks producer epochs and sequence numbers as a real partition
+/// does.
 final class FakePartition {
 
-    /// What became of a batch.
+    /// The result of appending a batch.
     record AppendResult(long baseOffset, boolean isDuplicate) {}
 
-    /// A batch that was not taken.
+    /// Thrown when a batch is rejected. The message is the error reason.
     static final class RejectedException extends RuntimeException {
         RejectedException(String reason) {
             super(reason);
@@ -88,7 +89,7 @@ final class FakePartition {
         return endOffset;
     }
 
-    /// The first batch that holds or follows an offset; `null` at the end.
+    /// Returns the first batch that contains or follows `offset`, or `null` if there is none.
     synchronized ByteBuffer batchFrom(long offset) {
         for (var batch : batches) {
             if (RecordBatch.at(batch, 0).nextOffset() > offset) {

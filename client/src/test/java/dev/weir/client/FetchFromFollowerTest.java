@@ -15,8 +15,8 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/// A reader that says where it runs, a leader, and a replica that the leader names. The two share
-/// their partitions.
+/// Tests fetching from a follower (KIP-392) with a reader that has a rack and two [FakeNode]s that
+/// share their partitions: the leader and its preferred read replica.
 @Timeout(60)
 class FetchFromFollowerTest {
 
@@ -132,7 +132,7 @@ class FetchFromFollowerTest {
         try (var reader = reader("b")) {
             assertThat(next(reader)).isEqualTo("a");
 
-            // When it hangs: the fakes' descriptions name node 1 alone as in sync
+            // When the replica hangs (the fake nodes report only node 1 as in sync)
             replica.fetch.isMuted = true;
             send("b");
 

@@ -18,7 +18,8 @@ import org.junit.jupiter.api.Timeout;
 
 import java.time.Duration;
 
-/// A program in which every connection breaks because a class is missing.
+/// Tests that the client fails fast with a clear error when every call fails because a class is
+/// missing from the classpath.
 @Timeout(20)
 class IncompatibleClasspathTest {
 

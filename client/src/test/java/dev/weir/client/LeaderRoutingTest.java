@@ -18,8 +18,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/// Which nodes a client talks to: two nodes that share their partitions, so that one can stand for
-/// a node that forwards to the other.
+/// Tests which nodes a client sends its requests to. Two [FakeNode]s share their partitions, so
+/// that the bootstrap node appears to forward requests to the leader.
 class LeaderRoutingTest {
 
     private static final long TIMEOUT_SECONDS = 20;
@@ -249,7 +249,7 @@ class LeaderRoutingTest {
         }
     }
 
-    /// Listens and never answers: the queue of its socket is full, so connecting takes for ever.
+    /// A listener whose accept backlog is full, so that connection attempts hang.
     private static final class BlackholeListener implements AutoCloseable {
 
         private final ServerSocket socket;

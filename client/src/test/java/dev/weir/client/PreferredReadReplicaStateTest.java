@@ -11,9 +11,11 @@ import org.junit.jupiter.api.Test;
 
 import java.util.concurrent.TimeUnit;
 
+/// Tests when [PreferredReadReplicaState] uses the preferred read replica and when it falls back to
+/// the leader.
 class PreferredReadReplicaStateTest {
 
-    /// The first pause is a second, spread by a fifth.
+    /// The first backoff is one second, with 20% jitter.
     private static final long MAX_BACKOFF_NS = TimeUnit.MILLISECONDS.toNanos(1_200);
 
     private static final long MIN_BACKOFF_NS = TimeUnit.MILLISECONDS.toNanos(800);

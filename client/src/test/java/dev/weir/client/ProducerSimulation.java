@@ -23,10 +23,10 @@ import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.stream.IntStream;
 
-/// One seeded run of the producer's core against two nodes that share their partitions' logs, in
-/// virtual time.
+/// One deterministic, seeded simulation of [ProducerCore] in virtual time, with two nodes that
+/// share their partition logs.
 ///
-/// A node handles what a connection brought before what a later connection brings.
+/// A node handles requests in the order in which they were sent, even across connections.
 final class ProducerSimulation {
 
     static final int PARTITIONS = 3;
@@ -35,7 +35,7 @@ final class ProducerSimulation {
     private static final long FAULTS_END_NS = 40_000 * MS;
     private static final long CREDIT_BYTES = 4_000;
 
-    /// Where each delivered record was said to be, and why others failed.
+    /// The acknowledged position (`partition@offset`) of each delivered record.
     final Map<Integer, String> delivered = new HashMap<>();
 
     final Map<Integer, BatchFailure> failed = new HashMap<>();
@@ -61,7 +61,7 @@ final class ProducerSimulation {
                     (one, two) ->
                             one.atNs == two.atNs
                                     ? Long.compare(one.order, two.order)
-                                    // By difference: the clock may wrap.
+                                    // Compare by difference, because the clock may overflow.
                                     : Long.compare(one.atNs - two.atNs, 0));
     private final List<FakePartition> logs =
             IntStream.range(0, PARTITIONS).mapToObj(_ -> new FakePartition()).toList();
@@ -77,7 +77,7 @@ final class ProducerSimulation {
 
     ProducerSimulation(long seed) {
         random = new Random(seed);
-        // Negative, and near the wrap of the monotonic clock in every seventh run.
+        // The clock starts at a negative value, or just before overflowing in every seventh run.
         nowNs = seed % 7 == 0 ? Long.MAX_VALUE - 1_000 * MS : -5_000 * MS;
         core = new ProducerCore<>(new ProducerCore.Settings(true, true, 5, 2_000 * MS, seed));
         var settings = new PartitionAccumulator.Settings(Compression.NONE, 400, 5 * MS, 6_000 * MS);
@@ -104,7 +104,7 @@ final class ProducerSimulation {
             nowNs = next.atNs;
             if (nowNs - startNs > 200_000 * MS) {
                 throw new IllegalStateException(
-                        "nothing moves: "
+                        "no progress: "
                                 + delivered.size()
                                 + " delivered, "
                                 + failed.size()
@@ -203,9 +203,12 @@ final class ProducerSimulation {
                 case ProducerEffect.InitProducerId<Integer> take -> initProducerId(take.last());
                 case ProducerEffect.FindLeaders<Integer> _ -> findLeaders();
                 case ProducerEffect.Displaced<Integer> displaced ->
-                        throw new IllegalStateException("no partition is gone: " + displaced);
+                        throw new IllegalStateException(
+                                "no partition was deleted, but a batch was displaced: "
+                                        + displaced);
                 case ProducerEffect.ProbeNode<Integer> _ -> {
-                    // Packets are lost here one by one, never all of a node's.
+                    // The simulation drops single requests and responses, but a node is never
+                    // unreachable.
                 }
                 case ProducerEffect.Delivered<Integer> done -> {
                     for (int i = 0; i < done.batch().recordCount(); i++) {
@@ -278,9 +281,7 @@ final class ProducerSimulation {
             ProducerEffect.Send<Integer> send, SimStream stream, byte[] bytes, int requestBytes) {
         int p = send.partition().partition();
         if (injectFault(15)) {
-            schedule(
-                    delayNs(),
-                    () -> endIfAlive(send.streamId(), stream)); // and the request is lost
+            schedule(delayNs(), () -> endIfAlive(send.streamId(), stream)); // The request is lost.
             return;
         }
         var cause = new IllegalStateException("simulated");
@@ -388,7 +389,9 @@ final class ProducerSimulation {
                     () ->
                             perform(
                                     core.onIdentityFailed(
-                                            null, nowNs))); // given, but the answer is lost
+                                            null,
+                                            nowNs))); // The ID was allocated, but the response is
+            // lost.
         } else {
             schedule(delayNs(), () -> perform(core.onIdentity(identity, nowNs)));
         }

@@ -12,8 +12,9 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 
-/// Thousands of seconds of a producer's life with a cluster that loses, delays, cuts, refuses,
-/// ignores and moves leaders, in virtual time, each from one seed.
+/// Runs [ProducerSimulation] with many seeds, and checks that records are stored at most once, in
+/// order and at their acknowledged offsets. The simulated cluster loses, delays and rejects
+/// requests, breaks streams and moves leaders.
 class ProducerSimulationTest {
 
     private static final int SEEDS = Integer.getInteger("sim.seeds", 400);
@@ -41,7 +42,7 @@ class ProducerSimulationTest {
             unknown += run.failed.size();
             newEpochs += run.epochBumps;
         }
-        // The faults did happen.
+        // Check that the faults actually occurred.
         assertThat(delivered).isGreaterThan(SEEDS * 100);
         assertThat(unknown - rejected).isGreaterThan(SEEDS / 10);
         assertThat(rejected).isGreaterThan(SEEDS / 2);
@@ -50,10 +51,10 @@ class ProducerSimulationTest {
 
     private static void check(ProducerSimulation run) {
         assertThat(Collections.disjoint(run.delivered.keySet(), run.failed.keySet()))
-                .as("told one thing")
+                .as("no record is both delivered and failed")
                 .isTrue();
         assertThat(run.delivered.size() + run.failed.size())
-                .as("each told once")
+                .as("every record is either delivered or failed")
                 .isEqualTo(run.sent);
         var offsets = new HashMap<Integer, String>();
         for (int p = 0; p < ProducerSimulation.PARTITIONS; p++) {
@@ -62,7 +63,7 @@ class ProducerSimulationTest {
             for (int offset = 0; offset < values.size(); offset++) {
                 int value = Integer.parseInt(values.get(offset));
                 assertThat(value)
-                        .as("partition %d, offset %d: order, once", p, offset)
+                        .as("partition %d, offset %d: in order and not duplicated", p, offset)
                         .isGreaterThan(last);
                 last = value;
                 offsets.put(value, p + "@" + offset);

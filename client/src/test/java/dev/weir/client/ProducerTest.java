@@ -33,7 +33,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// The producer over the real wire, against a node that misbehaves on request.
+/// Tests [Producer] over loopback gRPC against a [FakeNode] that injects faults.
 @Timeout(60)
 class ProducerTest {
 
@@ -458,7 +458,8 @@ class ProducerTest {
         }
     }
 
-    /// The node refuses the first record, so that the producer asks who leads.
+    /// Sends a record that the node first rejects with `NOT_LEADER`, so that the producer looks up
+    /// the leader.
     private void sendWithLeaderLookup(Producer producer, String topic) throws Exception {
         var isRejected = new AtomicBoolean();
         node.reaction =

@@ -17,7 +17,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 
-/// What a producer's callbacks may do on its thread, and what the end of the client does to it.
+/// Tests callbacks that block or close the producer on its own thread, and the effect of closing
+/// the client on pending records.
 @Timeout(60)
 class ProducerThreadTest {
 
@@ -43,7 +44,7 @@ class ProducerThreadTest {
 
     @Test
     void blockingCallbackDoesNotBlockOtherProducers() throws Exception {
-        // Given a producer whose callback waits
+        // Given a producer whose callback blocks
         var entered = new CountDownLatch(1);
         var release = new CountDownLatch(1);
         try (var blocked = client.producer(QUICK);
@@ -56,7 +57,7 @@ class ProducerThreadTest {
                     });
             assertThat(entered.await(30, TimeUnit.SECONDS)).isTrue();
 
-            // Then another one goes on
+            // Then another producer still makes progress
             var receipt = other.send(ProducerRecord.ofUtf8("t", "b")).get(30, TimeUnit.SECONDS);
 
             assertThat(receipt.offset()).isEqualTo(1);

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 
-/// The reader over the real wire, against a node written by hand.
+/// Tests [Reader] over loopback gRPC against a [FakeNode].
 @Timeout(60)
 class ReaderTest {
 
@@ -194,7 +194,7 @@ class ReaderTest {
         appendCorruptBatchAt10();
         node.fetch.wireTransform =
                 bytes -> {
-                    if (bytes[7] == 11) { // base offset 11: the batch after it
+                    if (bytes[7] == 11) { // base offset 11: the batch after the undecodable one
                         bytes[bytes.length - 1] ^= 1;
                     }
                     return bytes;

@@ -19,6 +19,7 @@ import java.util.concurrent.Flow;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.IntStream;
 
+/// Tests demand, offset commits and error signals of [RecordPublisher] against a [FakeNode].
 @Timeout(60)
 class RecordPublisherTest {
 
@@ -106,7 +107,8 @@ class RecordPublisherTest {
 
         publisher.subscribe(second);
 
-        assertThat(second.take(1)).containsExactly("a publisher has one subscriber");
+        assertThat(second.take(1))
+                .containsExactly("a RecordPublisher supports only one subscriber");
         subscriber.subscription.request(1);
         assertThat(subscriber.take(1)).containsExactly("0");
     }
@@ -117,7 +119,8 @@ class RecordPublisherTest {
 
         subscriber.subscription.request(0);
 
-        assertThat(subscriber.take(1)).containsExactly("request(0) is not > 0");
+        assertThat(subscriber.take(1))
+                .containsExactly("the number of requested records must be positive, but is 0");
     }
 
     @Test
@@ -132,7 +135,7 @@ class RecordPublisherTest {
         assertThat(subscriber.take(1).getFirst()).contains("NOT_AUTHORIZED");
     }
 
-    /// Keeps what it is told: values, messages of errors, and `complete`.
+    /// Records every signal as a string: a record's value, an error's message, or `complete`.
     private static final class RecordingSubscriber implements Flow.Subscriber<ConsumerRecord> {
         final BlockingQueue<String> signals = new LinkedBlockingQueue<>();
         Flow.Subscription subscription;

@@ -20,7 +20,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 
-/// What a producer's turns do while a user's thread copies a record under its partition's lock.
+/// Tests that [SenderLoop] does not block while an application thread holds a partition's lock to
+/// append a record.
 @Timeout(60)
 class SenderLoopTest {
 
@@ -72,20 +73,20 @@ class SenderLoopTest {
 
         loop.activate(partition);
 
-        // Then the turn has ended
+        // Then the loop has released its executor thread
         assertThat(CompletableFuture.runAsync(() -> {}, executor)).succeedsWithin(LONG);
         assertThat(partition.wasSkipped).isTrue();
         assertThat(drained).isNotDone();
     }
 
-    /// The batch before is full from now on.
+    /// Starts a new batch, which makes the previous batch count as full.
     private void beginBatch() {
         partition.accumulator.offerBuffer(new byte[BATCH_BYTES], BATCH_BYTES, System.nanoTime(), 0);
         assertThat(partition.accumulator.tryAppend(0, null, new byte[8], List.of(), IGNORE))
                 .isTrue();
     }
 
-    /// Hears that the core has a batch: it looks for the leader first.
+    /// Detects that a batch was drained, because the core's first action for it is a leader lookup.
     private final class RecordingTransport implements SenderLoop.Transport {
 
         @Override
@@ -121,7 +122,7 @@ class SenderLoopTest {
 
         @Override
         public void resendDisplaced(ProducerEffect.Displaced<SendCallback> displaced) {
-            throw new IllegalStateException("no partition is gone");
+            throw new IllegalStateException("no partition was deleted");
         }
     }
 }

@@ -17,7 +17,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import java.util.List;
 import java.util.UUID;
 
-/// Kafka's own serializers say what the bytes are.
+/// Tests the built-in and custom [Serde]s. The built-in ones must produce the same bytes as Kafka's
+/// serializers.
 class SerdeTest {
 
     static List<Arguments> valuesOfKafkasTypes() {
@@ -48,7 +49,7 @@ class SerdeTest {
     void rejectsNumberOfWrongLength() {
         assertThatThrownBy(() -> Serde.LONG.deserialize(new byte[4]))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("4 bytes where a number has 8");
+                .hasMessage("cannot deserialize a number: expected 8 bytes, but got 4");
     }
 
     @Test

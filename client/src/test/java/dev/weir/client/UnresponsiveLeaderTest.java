@@ -15,7 +15,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/// A reader, and a leader whose host stops answering while the connections seem to stand.
+/// Tests that readers and group members fail over when a node stops responding while its
+/// connections stay open. A [BlackholeProxy] simulates the failure.
 class UnresponsiveLeaderTest {
 
     private static final int TIMEOUT_SECONDS = 20;
@@ -35,7 +36,7 @@ class UnresponsiveLeaderTest {
         bootstrapNode.createTopic("t", 1);
         leader.topics.put("t", bootstrapNode.topics.get("t"));
         bootstrapNode.leaderAddress = proxy.address();
-        // No other timer helps.
+        // Keepalive and the request timeout are too long to detect the failure.
         client =
                 WeirClient.connect(
                         new ConnectionConfig(
@@ -89,7 +90,7 @@ class UnresponsiveLeaderTest {
                         return leader.fetch.streams() > 0;
                     });
 
-            // When: it is asked, again and again
+            // When the idle leader has been probed several times
             await(
                     () -> {
                         reader.poll(Duration.ofMillis(10));

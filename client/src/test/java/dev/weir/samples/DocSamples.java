@@ -18,11 +18,11 @@ import java.util.Queue;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/// The programs of `docs/clients.md`, in a package of their own: they see of the client what every
-/// program sees.
+/// The code samples of `docs/guides/clients.md`. They are in a separate package so that they can
+/// use only the client's public API.
 public final class DocSamples {
 
-    /// What is ordered.
+    /// An order for a number of pieces of one item.
     public record Order(String item, int pieces) {}
 
     private final TypedTopic<String, String> orders =
@@ -31,12 +31,12 @@ public final class DocSamples {
     private final WeirClient client;
     private volatile boolean isStopped;
 
-    /// A tour of a cluster that has the topic `orders`.
+    /// Creates the samples for a cluster that has the topic `orders`.
     public DocSamples(WeirClient client) {
         this.client = client;
     }
 
-    /// What consumers have handled, as `KEY: VALUE`.
+    /// Returns the records that the consumers have processed, each as `KEY: VALUE`.
     public List<String> bills() {
         return List.copyOf(bills);
     }
@@ -50,22 +50,22 @@ public final class DocSamples {
         }
     }
 
-    /// Produces what may be too large.
+    /// Produces a record that may be too large, and handles each kind of error.
     public void produceLarge(String drawing) {
         try (var producer = client.producer(ProducerConfig.DEFAULT)) {
             try {
                 producer.send(orders.record("customer-7", drawing)).join();
             } catch (ClientException.RecordTooLarge e) {
-                System.out.println("of " + e.limitBytes() + " bytes at most: " + e.getMessage());
+                System.out.println("limit is " + e.limitBytes() + " bytes: " + e.getMessage());
             } catch (ClientException e) {
-                System.out.println("not taken: " + e.reason()); // UNKNOWN_TOPIC_OR_PARTITION, say
+                System.out.println("not accepted: " + e.reason()); // e.g. an unknown topic
             } catch (CompletionException e) {
-                System.out.println("not stored, or not known: " + e.getCause().getMessage());
+                System.out.println("failed or outcome unknown: " + e.getCause().getMessage());
             }
         }
     }
 
-    /// Consumes in a group.
+    /// Consumes as a group member, with automatic commits.
     public void consume() {
         try (var consumer = client.consumer(ConsumerConfig.of("billing", "orders"))) {
             while (isRunning()) {
@@ -76,7 +76,7 @@ public final class DocSamples {
         }
     }
 
-    /// Commits by itself.
+    /// Consumes as a group member, with manual commits.
     public void consumeAndCommit() {
         var config = ConsumerConfig.builder("billing").topics("orders").manualCommit().build();
         try (var consumer = client.consumer(config)) {
@@ -88,10 +88,10 @@ public final class DocSamples {
         }
     }
 
-    /// Consumes until the process is told to end.
+    /// Consumes until the JVM shuts down.
     public void consumeUntilTheProcessEnds() {
         try (var consumer = client.consumer(ConsumerConfig.of("billing", "orders"))) {
-            stopWithTheProcess(consumer);
+            stopOnShutdown(consumer);
             while (isRunning()) {
                 billTogether(consumer.poll(Duration.ofSeconds(1)));
                 commit(consumer);
@@ -99,12 +99,12 @@ public final class DocSamples {
         }
     }
 
-    private void stopWithTheProcess(Consumer consumer) {
+    private void stopOnShutdown(Consumer consumer) {
         var reading = Thread.currentThread();
         var stop =
                 new Thread(
                         () -> {
-                            isStopped = true; // volatile, what isRunning() looks at
+                            isStopped = true; // a volatile field that isRunning() checks
                             consumer.wakeup();
                             try {
                                 reading.join();
@@ -115,7 +115,7 @@ public final class DocSamples {
         Runtime.getRuntime().addShutdownHook(stop);
     }
 
-    /// Has many partitions handled at a time.
+    /// Processes several partitions concurrently.
     public void run() {
         try (var consumer = client.consumer(ConsumerConfig.of("billing", "orders"))) {
             consumer.run(
@@ -127,7 +127,7 @@ public final class DocSamples {
         }
     }
 
-    /// A type of one's own.
+    /// Returns a custom serde that stores orders as JSON.
     public static Serde<Order> json() {
         var gson = new Gson();
         var orders =
@@ -143,7 +143,7 @@ public final class DocSamples {
         } catch (ClientException e) {
             switch (e.reason()) {
                 case "FENCED_MEMBER_EPOCH", "UNKNOWN_MEMBER" ->
-                        System.out.println("others go on with these: " + e.getMessage());
+                        System.out.println("partitions were reassigned: " + e.getMessage());
                 default -> throw e;
             }
         }

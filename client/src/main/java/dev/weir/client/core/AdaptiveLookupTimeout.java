@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.core;
 
-/// Computes the timeout of short metadata calls. It is one second, so that a hung node is left
-/// quickly, and grows while all nodes are slower than that. One fast response restores it.
+/// Computes the timeout of short metadata calls. It starts at one second, so that the client fails
+/// over quickly from a hung node, and grows while all nodes are slower than that. One fast response
+/// resets it.
 ///
 /// Not thread-safe. Times are monotonic nanoseconds.
 public final class AdaptiveLookupTimeout {
@@ -10,7 +11,7 @@ public final class AdaptiveLookupTimeout {
     static final long MIN_NS = 1_000_000_000L;
     static final long MAX_NS = 16 * MIN_NS;
 
-    /// Observations older than this say nothing about the cluster's present state.
+    /// Observations older than this are ignored.
     static final long OBSERVATION_TTL_NS = 2 * MAX_NS;
 
     private long timeoutNs = MIN_NS;

@@ -6,14 +6,16 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/// What a member's program has to do, in this order.
+/// The partitions that a consumer has lost, must revoke and has been newly assigned. The consumer
+/// applies them in that order.
 ///
-/// @param lost others may read these already: stop, and commit nothing of them
-/// @param revoked others wait for these: commit, stop, then say so by
-///   [GroupMemberCore#onPartitionsReleased]
-/// @param added read these, from the committed offset; empty if the group never committed there
-/// @param createdAfterSubscription partitions that were made after the group began to read their
-///   topic: without a committed offset they are read from their first record
+/// @param lost partitions that other members may already own; stop reading them and do not commit
+/// @param revoked partitions that other members are waiting for; commit, stop reading, and then
+///   call [GroupMemberCore#onPartitionsReleased]
+/// @param added partitions to start reading, each with its committed offset, or empty if the group
+///   has none
+/// @param createdAfterSubscription partitions that were created after the group subscribed to their
+///   topic; without a committed offset, they are read from their first record
 public record AssignmentChange(
         List<GroupTopicPartition> lost,
         List<GroupTopicPartition> revoked,

@@ -5,10 +5,10 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.List;
 
-/// What an answer, or the end of all sending, means for a batch and for those after it, and what
-/// its senders are told.
+/// Decides whether a producer batch is delivered, retried or failed, based on its produce response
+/// or on an error that affects its whole partition.
 ///
-/// Part of [ProducerCore]: adds to its effects.
+/// A helper of [ProducerCore] that appends to the core's list of effects.
 final class BatchCompletionHandler<C> {
 
     private final ProducerIdManager identity;
@@ -19,9 +19,9 @@ final class BatchCompletionHandler<C> {
         this.effects = effects;
     }
 
-    /// Takes the answer to one batch.
+    /// Applies the response for one batch.
     ///
-    /// @return why nothing more can be sent; `null`: it can
+    /// @return an error that is fatal to the whole producer, or `null` if there is none
     @Nullable RuntimeException resolve(
             PartitionSendQueue<C> queue,
             PartitionSendQueue.Entry<C> entry,
@@ -47,7 +47,7 @@ final class BatchCompletionHandler<C> {
                             queue, queue.onOutOfSequence(entry, cause, nowNs), cause);
             case ProduceAttemptResult.Fenced(RuntimeException cause)
                     when isFencedByOwnEpoch(entry) ->
-                    // This producer took the newer epoch itself, for another partition.
+                    // This producer bumped the epoch itself, for another partition.
                     failWithUnknownOutcome(
                             queue, queue.onOutOfSequence(entry, cause, nowNs), cause);
             case ProduceAttemptResult.Fenced(RuntimeException cause) -> {
@@ -62,7 +62,7 @@ final class BatchCompletionHandler<C> {
         return null;
     }
 
-    /// Nothing of a partition is sent any more.
+    /// Fails all pending batches of a partition.
     void failAll(PartitionSendQueue<C> queue, RuntimeException cause) {
         for (var entry : queue.all()) {
             if (!entry.isAbandoned) {
@@ -73,8 +73,8 @@ final class BatchCompletionHandler<C> {
         }
     }
 
-    /// A partition is gone. What is on its way still gets an answer, which says that it is not
-    /// stored.
+    /// Handles the batches of a partition that no longer exists. Batches in flight are left to
+    /// their responses, which will report that they were not stored.
     void displaceAll(PartitionSendQueue<C> queue, RuntimeException cause) {
         for (var entry : queue.all()) {
             if (entry.isInFlight) {
@@ -118,8 +118,8 @@ final class BatchCompletionHandler<C> {
         }
     }
 
-    /// A refusal of this attempt, or of all further ones, says nothing of an earlier one that went
-    /// unanswered.
+    /// Classifies a failure. The outcome is unknown if an attempt is in flight or got no response,
+    /// even if a later attempt was rejected.
     private static BatchFailure failure(PartitionSendQueue.Entry<?> entry, RuntimeException cause) {
         return entry.isInFlight || entry.isMaybeStored
                 ? new BatchFailure.OutcomeUnknown(cause)

@@ -3,21 +3,22 @@ package dev.weir.client.core;
 
 import org.jspecify.annotations.Nullable;
 
-/// Why a batch was not delivered.
+/// The reason why a producer batch was not delivered, including whether it may have been stored
+/// anyway.
 public sealed interface BatchFailure {
 
-    /// It is not stored, and will not be.
+    /// The batch was not stored and will not be retried.
     record Rejected(RuntimeException cause) implements BatchFailure {}
 
-    /// The delivery timeout passed.
+    /// The delivery timeout expired.
     ///
-    /// @param isOutcomeUnknown whether it may be stored
-    /// @param lastCause why the last attempt failed; `null` if there was none
+    /// @param isOutcomeUnknown whether the batch may have been stored
+    /// @param lastCause the error of the last attempt, or `null` if there was none
     record TimedOut(boolean isOutcomeUnknown, @Nullable RuntimeException lastCause)
             implements BatchFailure {}
 
-    /// It may be stored: an attempt went unanswered, and there can be no other. Either the cluster
-    /// refused a later one, or the node lost the producer's state, so that sending it again could
-    /// store it twice.
+    /// The batch may have been stored: an attempt got no response, and it cannot be retried. Either
+    /// the cluster rejected a later attempt, or the node lost the producer's state, so that a retry
+    /// could create a duplicate.
     record OutcomeUnknown(RuntimeException cause) implements BatchFailure {}
 }

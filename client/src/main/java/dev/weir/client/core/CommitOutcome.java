@@ -3,20 +3,20 @@ package dev.weir.client.core;
 
 import java.util.Set;
 
-/// What a coordinator says to a commit.
+/// The group coordinator's response to an offset commit: stored, retriable or rejected.
 public sealed interface CommitOutcome {
 
-    /// Every offset is stored.
+    /// All offsets were stored.
     record Stored() implements CommitOutcome {}
 
-    /// Nothing is stored; the same may be asked again.
+    /// No offsets were stored, and the request can be retried.
     ///
-    /// @param delayMs not before this has passed
+    /// @param delayMs the minimum delay before the retry
     record Retry(long delayMs) implements CommitOutcome {}
 
-    /// Some offsets will not be stored.
+    /// Some offsets were rejected with a non-retriable error.
     ///
-    /// @param partitions whose
+    /// @param partitions the partitions whose offsets were rejected
     record Rejected(Set<GroupTopicPartition> partitions, RuntimeException cause)
             implements CommitOutcome {}
 }

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.core;
 
-/// A reader's side of fetch credit: what the node may push is granted in portions, as records are
-/// taken.
+/// Implements the client side of credit-based flow control on a fetch stream. Credit is the number
+/// of bytes that the node may send; it is granted again in chunks as records are consumed.
 ///
-/// **Invariant:** granted minus consumed is at most the credit, so that what is on its way or waits
-/// here is too (but for the first batch of a push, which may be larger).
+/// Invariant: granted bytes minus consumed bytes never exceed the window, which therefore bounds
+/// the data in flight or buffered. The exception is the first batch of a response, which may be
+/// larger.
 public final class FetchCreditTracker {
 
     private static final int GRANTS_PER_WINDOW = 4;
@@ -13,21 +14,21 @@ public final class FetchCreditTracker {
     private final long creditBytes;
     private long ungrantedBytes;
 
-    /// A ledger before its first grant.
+    /// Creates a tracker for a new stream.
     ///
-    /// @param creditBytes most that may be outstanding
+    /// @param creditBytes the window: the maximum outstanding credit
     public FetchCreditTracker(long creditBytes) {
         this.creditBytes = creditBytes;
     }
 
-    /// The grant that a stream begins with, in bytes.
+    /// Returns the credit to grant when the stream opens, in bytes.
     public long initialBytes() {
         return creditBytes;
     }
 
-    /// Bytes were taken from what was pushed.
+    /// Records that received bytes were consumed.
     ///
-    /// @return bytes to grant now; 0: not worth a message yet
+    /// @return the credit to grant now, or 0 until a quarter of the window has accumulated
     public long onConsumed(long bytes) {
         ungrantedBytes += bytes;
         if (ungrantedBytes < creditBytes / GRANTS_PER_WINDOW) {

@@ -5,24 +5,24 @@ import dev.weir.record.RecordBatch;
 
 import java.util.OptionalLong;
 
-/// Where reading of one partition stands.
+/// A reader's position in one partition: the next offset to deliver, and the highest leader epoch
+/// and high watermark seen.
 ///
-/// **Invariant:** once known, the position never goes back, over any number of subscriptions;
-/// neither do the leader epoch and the high watermark. It never covers a record that the program
-/// did not get: commits go by it.
+/// Invariant: these values never decrease, even across subscriptions. The position never passes a
+/// record that the application has not received, because offset commits are based on it.
 public final class FetchPosition {
 
-    /// What to do with a batch that was pushed.
+    /// The action to take for a received batch.
     public enum BatchAction {
-        /// It has records from the position on.
+        /// Deliver the batch, which has records at or after the position.
         DELIVER,
-        /// It lies below the position, or holds no records for consumers.
+        /// Skip the batch, which is below the position or is a control batch.
         SKIP,
-        /// It fails its CRC.
+        /// The batch failed its CRC check.
         CORRUPT
     }
 
-    /// Stands for a leader epoch that nobody told.
+    /// The value of an unknown leader epoch.
     public static final int NO_EPOCH = -1;
 
     private static final long UNKNOWN = -1;
@@ -31,38 +31,40 @@ public final class FetchPosition {
     private long highWatermark = UNKNOWN;
     private int leaderEpoch;
 
-    /// A cursor that begins where a node says.
+    /// Creates a position whose start offset will be resolved by a node.
     public FetchPosition() {
         this(OptionalLong.empty(), NO_EPOCH);
     }
 
-    /// A cursor before its first answer.
+    /// Creates a position.
     ///
-    /// @param position offset to begin at; empty: a node is to say it
-    /// @param leaderEpoch highest one heard of; [#NO_EPOCH]: none
+    /// @param position the start offset, or empty if a node must resolve it
+    /// @param leaderEpoch the highest known leader epoch, or [#NO_EPOCH]
     public FetchPosition(OptionalLong position, int leaderEpoch) {
         this.position = position.orElse(UNKNOWN);
         this.leaderEpoch = leaderEpoch;
     }
 
-    /// Offset of the next record wanted; empty until a node has said where the start is.
+    /// Returns the offset of the next record to deliver, or empty until the start offset is
+    /// resolved.
     public OptionalLong position() {
         return position == UNKNOWN ? OptionalLong.empty() : OptionalLong.of(position);
     }
 
-    /// Highest high watermark heard of, exclusive.
+    /// Returns the highest high watermark received (exclusive), or empty before the first response.
     public OptionalLong highWatermark() {
         return highWatermark == UNKNOWN ? OptionalLong.empty() : OptionalLong.of(highWatermark);
     }
 
-    /// Highest leader epoch heard of; [#NO_EPOCH]: none.
+    /// Returns the highest known leader epoch, or [#NO_EPOCH].
     public int leaderEpoch() {
         return leaderEpoch;
     }
 
-    /// A node answered.
+    /// Applies the metadata of a fetch response.
     ///
-    /// @param startOffset what the subscription's start stands for, in its first answer
+    /// @param startOffset the resolved start offset, present in the first response of a
+    ///   subscription
     public void onResponse(long newHighWatermark, int newLeaderEpoch, OptionalLong startOffset) {
         highWatermark = Math.max(highWatermark, newHighWatermark);
         leaderEpoch = Math.max(leaderEpoch, newLeaderEpoch);
@@ -71,12 +73,15 @@ public final class FetchPosition {
         }
     }
 
-    /// A batch was pushed. The position stays before what is to be delivered until [#advanceTo].
+    /// Classifies a received batch. For a batch that is to be delivered, the position does not
+    /// advance until [#advanceTo] is called.
     ///
-    /// @throws IllegalStateException if the start is not known yet: a node says it before it pushes
+    /// @throws IllegalStateException if the start offset is unknown; a node sends it before any
+    ///   batch
     public BatchAction onBatch(RecordBatch batch) {
         if (position == UNKNOWN) {
-            throw new IllegalStateException("a batch before the start offset");
+            throw new IllegalStateException(
+                    "received a batch before the start offset was resolved");
         }
         if (batch.nextOffset() <= position) {
             return BatchAction.SKIP;
@@ -91,7 +96,7 @@ public final class FetchPosition {
         return BatchAction.DELIVER;
     }
 
-    /// The program has everything below an offset, or does without it.
+    /// Advances the position after all records below `nextOffset` were delivered or skipped.
     public void advanceTo(long nextOffset) {
         position = Math.max(position, nextOffset);
     }

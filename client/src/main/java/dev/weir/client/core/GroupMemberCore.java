@@ -11,32 +11,35 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/// What a member of a consumer group decides: when to join again, what its program may read, when
-/// an assignment can be acknowledged, and which offsets to send.
+/// The client-side state machine of a consumer group member. It decides when to join or rejoin,
+/// which partitions the consumer may read, when to acknowledge an assignment, and which offset
+/// commits to send.
 ///
-/// Two sides bring events: the group's stream, at any time, and the program that reads, when it
-/// polls. The program learns of an assignment by [#pollChange]; until then it may read on as
-/// before, so what it held before counts. An assignment that takes nothing away from it is
-/// acknowledged at once, whatever the program does meanwhile.
+/// Events come from the group's stream at any time, and from the consumer when it polls. The
+/// consumer learns of an assignment through [#pollChange], and owns its previous partitions until
+/// then. An assignment that revokes nothing is acknowledged immediately, without waiting for a
+/// poll.
 ///
-/// @param <C> what is told of a commit
+/// Not thread-safe. Times are monotonic nanoseconds.
+///
+/// @param <C> the caller's handle for a commit, returned in the effect that reports its result
 public final class GroupMemberCore<C> {
 
-    /// A node that does not take a member in within this is left for another.
+    /// A join that gets no assignment within this time is retried on another node.
     private static final long JOIN_TIMEOUT_NS = 5_000_000_000L;
 
     /// The join timeout doubles with each consecutive expiry up to this value, because a
     /// coordinator with a slow disk needs as long for every attempt.
     private static final long MAX_JOIN_TIMEOUT_NS = 4 * JOIN_TIMEOUT_NS;
 
-    /// Silence after which a node may hang: far below what a group waits for a member.
+    /// The idle time after which the node is probed. It is far below the group's session timeout.
     private static final long IDLE_PROBE_NS = 2_000_000_000L;
 
-    /// How often to look for commits that are out of time, and for silence.
+    /// How often to check for expired commits and an idle stream.
     private static final long CHECK_INTERVAL_NS = 1_000_000_000L;
 
-    /// How long an attempt that was given up can still count as a live member: as long as groups
-    /// wait for silent ones, and some more.
+    /// How long the coordinator may still count an abandoned join as a live member: the session
+    /// timeout plus a margin.
     private static final long ABANDONED_JOIN_TTL_NS = 30_000_000_000L;
 
     private final long commitTimeoutNs;
@@ -44,50 +47,52 @@ public final class GroupMemberCore<C> {
     private final RetryBackoff backoff;
     private final OffsetCommitManager<C> commits;
 
-    /// What the program reads, or read and still commits. **Invariant:** an epoch is acknowledged
-    /// only if its assignment lists all of them.
+    /// The partitions that the consumer reads or still commits. Invariant: an epoch is acknowledged
+    /// only if its assignment contains all of them.
     private final Set<GroupTopicPartition> owned = new LinkedHashSet<>();
 
-    /// What the program was told to let go and has not yet: part of `held`.
+    /// The subset of `owned` that the consumer was told to revoke and has not yet released.
     private List<GroupTopicPartition> revoking = List.of();
 
     private String memberId = "";
 
-    /// The newest assignment of this membership; `null` until there is one.
+    /// The latest assignment of this membership, or `null` if there is none yet.
     private @Nullable MemberAssignment latestAssignment;
 
     private boolean isAcknowledged;
 
-    /// Why `held` is no longer this member's, which the program does not know yet.
+    /// The reason why `owned` was lost, until [#pollChange] has reported the loss.
     private @Nullable RuntimeException lostCause;
 
     private @Nullable RuntimeException rejection;
     private long streamId;
     private boolean isOpen;
 
-    /// Whether the newest stream has brought an assignment: nothing is sent before.
+    /// Whether the current stream has delivered an assignment. No commit or acknowledgement is sent
+    /// before that.
     private boolean isJoined;
 
     private boolean isLeaving;
 
-    /// When a stream without a member id, of which nothing came back, was given up or broke; empty:
-    /// there is none.
+    /// The time at which a join without a member ID was last abandoned or disconnected before any
+    /// response, or empty.
     private OptionalLong abandonedJoinAtNs = OptionalLong.empty();
 
-    /// When the node of the newest stream said something last.
+    /// The time of the last response from the current stream's node.
     private long lastReceivedNs;
 
     private boolean isProbeInFlight;
 
-    /// When to open a stream, or to give up the one that has not brought an assignment.
+    /// The time at which to open a stream, or to abandon an open one that has not delivered an
+    /// assignment.
     private long joinDeadlineNs;
 
     private long joinTimeoutNs = JOIN_TIMEOUT_NS;
 
-    /// A member that has not joined yet; it does with the first [#onTick].
+    /// Creates a member that starts joining at the first [#onTick].
     ///
-    /// @param commitTimeoutNs how long a commit is tried
-    /// @param seed for the spread of delays
+    /// @param commitTimeoutNs how long a commit is retried
+    /// @param seed the seed for backoff jitter
     public GroupMemberCore(long commitTimeoutNs, long seed, long nowNs) {
         this.commitTimeoutNs = commitTimeoutNs;
         this.backoff = RetryBackoff.forStreams(seed);
@@ -95,7 +100,7 @@ public final class GroupMemberCore<C> {
         this.joinDeadlineNs = nowNs;
     }
 
-    /// Time passed.
+    /// Runs the timers: expires commits, starts or retries a join, and probes an idle node.
     public List<GroupMemberEffect<C>> onTick(long nowNs) {
         commits.expire(nowNs);
         boolean isDue = !isJoined && canJoin() && nowNs - joinDeadlineNs >= 0;
@@ -117,7 +122,7 @@ public final class GroupMemberCore<C> {
         return advance(nowNs);
     }
 
-    /// When [#onTick] is due at the latest.
+    /// Returns the latest time at which [#onTick] must be called.
     public long tickAtNs(long nowNs) {
         long checkAtNs = nowNs + CHECK_INTERVAL_NS;
         if (isJoined) {
@@ -126,7 +131,7 @@ public final class GroupMemberCore<C> {
         return canJoin() && joinDeadlineNs - checkAtNs < 0 ? joinDeadlineNs : checkAtNs;
     }
 
-    /// The coordinator says what to read.
+    /// Handles an assignment from the coordinator.
     public List<GroupMemberEffect<C>> onAssignment(
             long eventStreamId, MemberAssignment next, long nowNs) {
         if (!isOpen || eventStreamId != streamId) {
@@ -148,7 +153,7 @@ public final class GroupMemberCore<C> {
         return advance(nowNs);
     }
 
-    /// The coordinator answered a commit.
+    /// Handles the coordinator's response to a commit.
     public List<GroupMemberEffect<C>> onCommitResponse(
             long eventStreamId, long requestId, CommitOutcome outcome, long nowNs) {
         if (isOpen && eventStreamId == streamId) {
@@ -158,7 +163,7 @@ public final class GroupMemberCore<C> {
         return advance(nowNs);
     }
 
-    /// The node of a stream was asked whether it is there.
+    /// Handles the result of a liveness probe. Reconnects if the node is unresponsive.
     public List<GroupMemberEffect<C>> onProbeResult(
             long eventStreamId, boolean isAlive, long nowNs) {
         if (!isJoined || eventStreamId != streamId) {
@@ -173,7 +178,7 @@ public final class GroupMemberCore<C> {
         return onStreamEnded(streamId, new MembershipEndReason.Disconnected(0), nowNs);
     }
 
-    /// The stream is over.
+    /// Handles the end of a stream. Schedules a rejoin unless the reason is fatal.
     public List<GroupMemberEffect<C>> onStreamEnded(
             long eventStreamId, MembershipEndReason end, long nowNs) {
         if (!isOpen || eventStreamId != streamId) {
@@ -205,7 +210,7 @@ public final class GroupMemberCore<C> {
         return advance(nowNs);
     }
 
-    /// The membership is over for good.
+    /// Ends the membership permanently with an error.
     public List<GroupMemberEffect<C>> onRejected(RuntimeException cause) {
         rejection = cause;
         isOpen = false;
@@ -214,13 +219,14 @@ public final class GroupMemberCore<C> {
         return drain();
     }
 
-    /// Why the group does not take this member; `null`: it does, as far as is known.
+    /// Returns the error that permanently ended or prevented the membership, or `null` if there is
+    /// none.
     public @Nullable RuntimeException rejection() {
         return rejection;
     }
 
-    /// The program asks what changed, and obeys. After a change that revokes,
-    /// [#onPartitionsReleased] is due.
+    /// Returns the assignment changes since the last call, which the consumer must apply. If
+    /// partitions are revoked, it must then call [#onPartitionsReleased].
     public AssignmentChange pollChange() {
         List<GroupTopicPartition> lostPartitions = List.of();
         if (lostCause != null) {
@@ -244,18 +250,20 @@ public final class GroupMemberCore<C> {
         return new AssignmentChange(lostPartitions, revoking, added, createdAfterSubscription);
     }
 
-    /// The program stopped reading what the last [#pollChange] revoked, and committed what it
-    /// wanted to.
+    /// Reports that the consumer has stopped reading the partitions that the last [#pollChange]
+    /// revoked, and has submitted its final commits for them.
     public List<GroupMemberEffect<C>> onPartitionsReleased(long nowNs) {
         revoking.forEach(owned::remove);
         revoking = List.of();
         return advance(nowNs);
     }
 
-    /// The program commits offsets of partitions that it holds.
+    /// Commits offsets for partitions that the consumer owns.
     ///
-    /// @param offsets of the next record to read; none: whatever was committed before is waited for
-    /// @param commit told once
+    /// @param offsets the offset of the next record to read, by partition; if empty, the commit
+    ///   only waits for earlier commits
+    /// @param commit the handle that is returned in exactly one `CommitSucceeded` or `CommitFailed`
+    ///   effect
     public List<GroupMemberEffect<C>> commit(
             Map<GroupTopicPartition, Long> offsets, C commit, long nowNs) {
         var cause = lostCause == null ? rejection : lostCause;
@@ -266,9 +274,10 @@ public final class GroupMemberCore<C> {
         return advance(nowNs);
     }
 
-    /// The program is done: no other stream is opened.
+    /// Stops the member from opening further streams.
     ///
-    /// @param isPermanent whether others may have the partitions at once
+    /// @param isPermanent whether to leave the group, so that the partitions are reassigned
+    ///   immediately
     public List<GroupMemberEffect<C>> leave(boolean isPermanent) {
         isLeaving = true;
         if (isJoined && isPermanent) {
@@ -277,7 +286,7 @@ public final class GroupMemberCore<C> {
         return drain();
     }
 
-    /// A coordinator may have taken a member in that has not heard of it.
+    /// Records that the coordinator may have created a member whose ID this client never received.
     private void recordAbandonedJoin(long nowNs) {
         if (memberId.isEmpty()) {
             abandonedJoinAtNs = OptionalLong.of(nowNs);
@@ -298,7 +307,8 @@ public final class GroupMemberCore<C> {
         effects.add(new GroupMemberEffect.AssignmentChanged<>());
     }
 
-    /// Sends what can be sent: offsets first, for an acknowledgement gives partitions away.
+    /// Sends pending commits and then, if possible, the acknowledgement. Commits go first, because
+    /// the acknowledgement releases partitions to other members.
     private List<GroupMemberEffect<C>> advance(long nowNs) {
         var assignment = isJoined ? latestAssignment : null;
         commits.send(assignment == null ? -1 : assignment.epoch(), nowNs);

@@ -5,44 +5,46 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.Map;
 
-/// What the shell of a [GroupMemberCore] has to do. Effects are carried out in the order given;
-/// what is sent goes down the newest stream.
+/// An action that [GroupMemberCore] asks its caller to perform, such as opening a stream or sending
+/// a commit. Effects must be performed in order, and messages are sent on the most recently opened
+/// stream.
 ///
-/// @param <C> what is told of a commit
+/// @param <C> the caller's handle for a commit
 public sealed interface GroupMemberEffect<C> {
 
-    /// Opens a stream and joins on it: answered by [GroupMemberCore#onAssignment] or
-    /// [GroupMemberCore#onStreamEnded].
+    /// Opens a stream and sends a join request. The result is reported to
+    /// [GroupMemberCore#onAssignment] or [GroupMemberCore#onStreamEnded].
     ///
-    /// @param memberId empty: as a new member
+    /// @param memberId the current member ID, or empty to join as a new member
     record OpenStream<C>(long streamId, String memberId) implements GroupMemberEffect<C> {}
 
-    /// Gives up a stream whose node does not answer; the next one goes to another node.
+    /// Cancels a stream whose node is unresponsive. The next stream must use another node.
     record AbandonStream<C>() implements GroupMemberEffect<C> {}
 
-    /// Finds out whether the node of the newest stream, of which nothing was heard for a while,
-    /// still answers: answered by [GroupMemberCore#onProbeResult].
+    /// Checks whether the node of the idle current stream still responds. The result is reported to
+    /// [GroupMemberCore#onProbeResult].
     record ProbeNode<C>(long streamId) implements GroupMemberEffect<C> {}
 
-    /// Says that the member reads nothing but what this epoch's assignment lists.
+    /// Confirms to the coordinator that the member reads only partitions in this epoch's
+    /// assignment.
     record Acknowledge<C>(long epoch) implements GroupMemberEffect<C> {}
 
-    /// Asks to store offsets: answered by [GroupMemberCore#onCommitResponse].
+    /// Sends an offset commit. The result is reported to [GroupMemberCore#onCommitResponse].
     record Commit<C>(long requestId, long epoch, Map<GroupTopicPartition, Long> offsets)
             implements GroupMemberEffect<C> {}
 
-    /// Says that the member goes.
+    /// Sends a request to leave the group.
     record Leave<C>() implements GroupMemberEffect<C> {}
 
-    /// Has the program call [GroupMemberCore#pollChange].
+    /// Notifies the consumer that it must call [GroupMemberCore#pollChange].
     record AssignmentChanged<C>() implements GroupMemberEffect<C> {}
 
-    /// Tells whoever committed that all of it is stored.
+    /// Completes a commit whose offsets were all stored.
     record CommitSucceeded<C>(C commit) implements GroupMemberEffect<C> {}
 
-    /// Tells whoever committed that some of it is not stored.
+    /// Fails a commit.
     ///
-    /// @param cause `null`: no answer came in time, so it may be stored
+    /// @param cause the error, or `null` if the commit timed out and may have been stored
     record CommitFailed<C>(C commit, @Nullable RuntimeException cause)
             implements GroupMemberEffect<C> {}
 }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.core;
 
-/// One partition that a group reads: of this very topic, not of one made anew under its name.
+/// Identifies a partition in a consumer group's assignment. The topic ID distinguishes it from a
+/// partition of a re-created topic with the same name.
 ///
-/// @param topicId in hexadecimal
+/// @param topicId the topic ID in hexadecimal
 public record GroupTopicPartition(String topic, String topicId, int partition) {}

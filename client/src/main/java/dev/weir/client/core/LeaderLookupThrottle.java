@@ -4,11 +4,11 @@ package dev.weir.client.core;
 import java.util.HashMap;
 import java.util.Map;
 
-/// Questions for topics' leaders: at most one at a time for a topic, and not too soon after one
-/// that failed.
+/// Rate-limits a producer's leader lookups: at most one is in flight per topic, with a backoff
+/// after a failure.
 final class LeaderLookupThrottle {
 
-    /// How old an answer is at least before it is asked for again without a sign that it is wrong.
+    /// The minimum age of a response before [#tryBeginRefresh] allows another lookup.
     private static final long STALE_NS = 500_000_000;
 
     private final long seed;
@@ -31,7 +31,7 @@ final class LeaderLookupThrottle {
         this.seed = seed;
     }
 
-    /// @return whether to ask now
+    /// Returns whether a lookup may be sent now, and if so marks it as in flight.
     boolean tryBeginLookup(String topic, long nowNs) {
         var lookup = lookup(topic);
         if (lookup.isInFlight || (lookup.isBackingOff && nowNs - lookup.retryAtNs < 0)) {
@@ -41,9 +41,8 @@ final class LeaderLookupThrottle {
         return true;
     }
 
-    /// Asks though nothing says that the last answer is wrong.
-    ///
-    /// @return whether to ask now
+    /// Like [#tryBeginLookup], for a speculative refresh: also returns `false` if the last response
+    /// is recent.
     boolean tryBeginRefresh(String topic, long nowNs) {
         var lookup = lookup(topic);
         boolean isFresh = lookup.hasResponse && nowNs - lookup.respondedAtNs < STALE_NS;
@@ -59,7 +58,7 @@ final class LeaderLookupThrottle {
         lookup.backoff.reset();
     }
 
-    /// Whether the last answer left something open.
+    /// Returns whether the last lookup failed or left a partition without a known leader.
     boolean isUnresolved(String topic) {
         return lookup(topic).isBackingOff;
     }

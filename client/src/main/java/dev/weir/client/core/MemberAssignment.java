@@ -7,19 +7,21 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/// All that a member of a group may read, as the coordinator says it.
+/// The full set of partitions that the group coordinator has assigned to a member in one epoch.
 ///
-/// @param memberId who is meant; it stands for the membership when a stream breaks
-/// @param epoch names this assignment when it is acknowledged
-/// @param partitions each with the group's committed offset; empty if it never committed there
-/// @param createdAfterSubscription those that were made after the group began to read their topic
+/// @param memberId the member's ID, used to resume the membership after a reconnect
+/// @param epoch identifies this assignment in the acknowledgement
+/// @param partitions the assigned partitions, each with the group's committed offset, or empty if
+///   it has none
+/// @param createdAfterSubscription the partitions that were created after the group subscribed to
+///   their topic
 public record MemberAssignment(
         String memberId,
         long epoch,
         Map<GroupTopicPartition, OptionalLong> partitions,
         Set<GroupTopicPartition> createdAfterSubscription) {
 
-    /// Keeps the order of the partitions.
+    /// Copies the collections, preserving the order of the partitions.
     public MemberAssignment {
         createdAfterSubscription = Set.copyOf(createdAfterSubscription);
         partitions = Collections.unmodifiableMap(new LinkedHashMap<>(partitions));

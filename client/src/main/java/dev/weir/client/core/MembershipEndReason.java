@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.core;
 
-/// Why a member's stream is over.
+/// The reason why a consumer's `Join` stream to the group coordinator ended, which determines
+/// whether and how it rejoins.
 public sealed interface MembershipEndReason {
 
-    /// The connection or the node: the member keeps its place for a moment.
+    /// The connection or the node failed. The membership remains valid for a short time.
     ///
-    /// @param delayMs how long the node asks to wait
+    /// @param delayMs the retry delay that the node requested
     record Disconnected(long delayMs) implements MembershipEndReason {}
 
-    /// The group has no such member any more: others have its partitions.
+    /// The member was removed from the group, and its partitions were reassigned.
     record Removed(RuntimeException cause) implements MembershipEndReason {}
 
-    /// A live member has the instance id: another program, or an attempt of this member that it has
-    /// given up and whose end the group has not seen yet.
+    /// A live member has the same group instance ID. That is either another process, or an
+    /// abandoned join of this member whose end the coordinator has not seen yet.
     record InstanceIdInUse(RuntimeException cause) implements MembershipEndReason {}
 
-    /// The group does not take this member, and will not.
+    /// The group rejected the member with a non-retriable error.
     record Rejected(RuntimeException cause) implements MembershipEndReason {}
 }

@@ -10,11 +10,12 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/// The offsets that a member has committed and not heard of yet.
+/// Queues, merges and retries a group member's offset commits until they are acknowledged or time
+/// out.
 ///
-/// One request is on its way at a time. What is committed meanwhile is merged to the newest offset
-/// of each partition, and so is what comes back unanswered from a broken stream: a commit never
-/// goes backwards by a retry, and what waits is bounded by the number of partitions.
+/// At most one request is in flight. Commits made in the meantime are merged, keeping the latest
+/// offset per partition, and so is a request that was lost with its stream. A retry therefore never
+/// overwrites a later commit, and the queued offsets are bounded by the number of partitions.
 final class OffsetCommitManager<C> {
 
     private record PendingOffset(long offset, long deadlineNs) {}
@@ -29,7 +30,7 @@ final class OffsetCommitManager<C> {
     private final List<GroupMemberEffect<C>> effects;
     private final RetryBackoff backoff;
 
-    /// The group's offset of each partition that only this member can commit now.
+    /// The known committed offsets of the partitions that only this member can currently commit.
     private final Map<GroupTopicPartition, Long> committed = new LinkedHashMap<>();
 
     private CommitBatch<C> queued = new CommitBatch<>();
@@ -37,14 +38,14 @@ final class OffsetCommitManager<C> {
     private long lastRequestId;
     private long sendAtNs;
 
-    /// @param effects where to add what is to be done
+    /// @param effects the list to which effects are appended
     OffsetCommitManager(List<GroupMemberEffect<C>> effects, RetryBackoff backoff, long nowNs) {
         this.effects = effects;
         this.backoff = backoff;
         this.sendAtNs = nowNs;
     }
 
-    /// Takes offsets to store. What the group has already is not sent again.
+    /// Queues offsets. An offset that equals the known committed offset is not sent again.
     void add(Map<GroupTopicPartition, Long> offsets, C commit, long deadlineNs) {
         offsets.forEach(
                 (partition, offset) -> {
@@ -55,9 +56,10 @@ final class OffsetCommitManager<C> {
         queued.waiters.add(new Waiter<>(commit, Set.copyOf(offsets.keySet()), deadlineNs));
     }
 
-    /// Sends what waits, if it is time.
+    /// Sends the queued offsets, unless a request is in flight or a backoff is running.
     ///
-    /// @param epoch of the newest assignment; negative: there is nobody to send it to
+    /// @param epoch the epoch of the latest assignment, or a negative value if the member has not
+    ///   joined
     void send(long epoch, long nowNs) {
         if (inFlight != null) {
             return;
@@ -100,7 +102,7 @@ final class OffsetCommitManager<C> {
         }
     }
 
-    /// What is on its way will not be answered.
+    /// Moves the in-flight request back into the queue, to be sent again.
     void requeueInFlight() {
         if (inFlight != null) {
             inFlight.offsets.putAll(queued.offsets);
@@ -110,7 +112,7 @@ final class OffsetCommitManager<C> {
         }
     }
 
-    /// Nothing can be stored any more.
+    /// Fails all queued and in-flight commits.
     void fail(RuntimeException cause) {
         requeueInFlight();
         queued.waiters.forEach(
@@ -119,7 +121,7 @@ final class OffsetCommitManager<C> {
         committed.clear();
     }
 
-    /// Gives up what was not stored in time.
+    /// Fails the commits whose deadline has passed.
     void expire(long nowNs) {
         expire(queued, nowNs);
         if (inFlight != null) {
@@ -127,19 +129,19 @@ final class OffsetCommitManager<C> {
         }
     }
 
-    /// Whether an offset of a partition is not stored yet.
+    /// Returns whether a partition has a queued or in-flight offset.
     boolean isPending(GroupTopicPartition partition) {
         return queued.offsets.containsKey(partition)
                 || (inFlight != null && inFlight.offsets.containsKey(partition));
     }
 
-    /// When to send again, if that is before another time.
+    /// Returns the time of the next retry if that is before `latestNs`, otherwise `latestNs`.
     long tickAtNs(long latestNs) {
         boolean isDelayed = inFlight == null && !queued.offsets.isEmpty();
         return isDelayed && sendAtNs - latestNs < 0 ? sendAtNs : latestNs;
     }
 
-    /// Partitions with an offset that is not stored yet.
+    /// Returns the partitions that have a queued or in-flight offset.
     List<GroupTopicPartition> pending() {
         var partitions = new ArrayList<>(queued.offsets.keySet());
         if (inFlight != null) {
@@ -148,18 +150,20 @@ final class OffsetCommitManager<C> {
         return partitions;
     }
 
-    /// Takes note of the offsets in an assignment: as new as the last answer on the same stream.
+    /// Records the committed offsets in an assignment. They are at least as recent as the last
+    /// commit response on the same stream.
     void updateCommitted(Map<GroupTopicPartition, OptionalLong> assigned) {
         assigned.forEach(
                 (partition, offset) -> offset.ifPresent(value -> committed.put(partition, value)));
     }
 
-    /// From now on others may commit what is not listed.
+    /// Discards the cached offsets of unassigned partitions, which other members may now commit.
     void retainOnly(Set<GroupTopicPartition> assigned) {
         committed.keySet().retainAll(assigned);
     }
 
-    /// Where the group goes on in a partition, counting what is on its way.
+    /// Returns a partition's latest offset, whether queued, in flight or committed, or empty if it
+    /// is unknown.
     OptionalLong offsetOf(GroupTopicPartition partition) {
         var pending = queued.offsets.get(partition);
         if (pending == null && inFlight != null) {
@@ -198,7 +202,8 @@ final class OffsetCommitManager<C> {
                         entry -> {
                             boolean isExpired = nowNs - entry.getValue().deadlineNs >= 0;
                             if (isExpired) {
-                                // It may be stored, so nobody knows what the group has now.
+                                // The offset may or may not have been stored, so the committed
+                                // offset is now unknown.
                                 committed.remove(entry.getKey());
                             }
                             return isExpired;

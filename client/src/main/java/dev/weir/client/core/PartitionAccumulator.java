@@ -11,20 +11,20 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 
-/// The records of one partition that are not sent yet: full batches, and one that still takes
-/// records.
+/// Collects a producer's unsent records for one partition into batches, like Kafka's
+/// `RecordAccumulator`. It holds a queue of full batches and one open batch.
 ///
-/// A batch begins in memory as large as the last one needed, and moves to larger memory as it
-/// fills, up to the batch size; so a thousand quiet partitions cost little, and a busy one copies
-/// nothing twice. Memory comes from the caller: an append that needs some says so and changes
-/// nothing.
+/// A batch starts in a buffer as large as the previous batch needed, and moves to larger buffers up
+/// to the batch size. Thousands of quiet partitions therefore use little memory, and a busy
+/// partition avoids copying. The caller allocates the buffers: an append that needs one returns
+/// `false` and changes nothing.
 ///
-/// A batch stays open until it is taken: while its partition cannot send, it fills.
+/// A batch stays open until it is polled, so it keeps filling while the partition cannot send.
 ///
-/// **Threading:** one caller at a time. Where the queue of full batches is made for several
-/// threads, [#pollFull] may be called beside the others.
+/// Not thread-safe, except that [#pollFull] may be called concurrently if the queue of full batches
+/// is thread-safe.
 ///
-/// @param <C> what a record's sender is told through
+/// @param <C> the type of a record's completion callback
 public final class PartitionAccumulator<C> {
 
     private static final int GROWTH_FACTOR = 8;
@@ -35,32 +35,32 @@ public final class PartitionAccumulator<C> {
     private @Nullable ProducerBatch<C> openBatch;
     private int initialBufferBytes;
 
-    /// What all partitions of a producer have in common.
+    /// The batching settings that all partitions of a producer share.
     ///
-    /// @param batchBytes size at which a batch is full; a larger record gets its own
+    /// @param batchBytes the size at which a batch is full; a larger record gets its own batch
     /// @param lingerNs how long a batch waits for more records
-    /// @param deliveryTimeoutNs from a batch's first record to its answer
+    /// @param deliveryTimeoutNs the time limit from a batch's first record to its acknowledgement
     public record Settings(
             Compression compression, int batchBytes, long lingerNs, long deliveryTimeoutNs) {}
 
-    /// An accumulator without records.
+    /// Creates an accumulator for single-threaded use.
     public PartitionAccumulator(Settings settings) {
         this(settings, new ArrayDeque<>());
     }
 
-    /// An accumulator without records.
+    /// Creates an accumulator with the given queue.
     ///
-    /// @param fullBatches empty; keeps full batches until they are taken
+    /// @param fullBatches an empty queue that will hold full batches until they are polled
     public PartitionAccumulator(Settings settings, Queue<ProducerBatch<C>> fullBatches) {
         this.settings = settings;
         this.fullBatches = fullBatches;
         this.initialBufferBytes = Math.min(MIN_BUFFER_BYTES, settings.batchBytes());
     }
 
-    /// Adds a record if the open batch has room.
+    /// Appends a record to the open batch if it fits.
     ///
-    /// @return `false` if it has none: [#requiredBufferBytes] says how much to bring to
-    ///   [#offerBuffer]
+    /// @return `false` if it does not; the caller must then pass a buffer of [#requiredBufferBytes]
+    ///   to [#offerBuffer] and try again
     public boolean tryAppend(
             long timestampMs,
             byte @Nullable [] key,
@@ -70,13 +70,13 @@ public final class PartitionAccumulator<C> {
         return openBatch != null && openBatch.tryAppend(timestampMs, key, value, headers, callback);
     }
 
-    /// How much memory the next append of a record needs.
+    /// Returns the size of the buffer that is needed to append a record.
     ///
-    /// @param singleBatchBytes size of a batch with this record alone
+    /// @param singleBatchBytes the size of a batch that contains only the record
     ///   ([RecordBatchBuilder#singleRecordBatchBytes])
     public int requiredBufferBytes(int singleBatchBytes) {
         if (openBatch != null) {
-            // Headers of the record and deltas may take a few bytes more than in a batch of its
+            // The record's header and deltas can be a few bytes larger here than in a batch of its
             // own.
             long combinedBytes = (long) openBatch.sizeBytes() + singleBatchBytes;
             if (openBatch.buffer().length < settings.batchBytes()
@@ -89,14 +89,15 @@ public final class PartitionAccumulator<C> {
                 singleBatchBytes <= settings.batchBytes() ? initialBufferBytes : singleBatchBytes);
     }
 
-    /// Brings memory: the open batch moves into it if it can grow, else it is full and a new one
-    /// begins.
+    /// Supplies a buffer. The open batch moves into it if the batch can grow; otherwise that batch
+    /// is queued as full and a new one starts in the buffer.
     ///
-    /// @param buffer of a size that [#requiredBufferBytes] asked for
-    /// @param singleBatchBytes size of a batch with the record alone
-    /// @param nowNs monotonic time
-    /// @param flushEpoch mark for the batch if one begins
-    /// @return memory that is not needed any more; `null` if none
+    /// @param buffer a buffer of at least [#requiredBufferBytes]
+    /// @param singleBatchBytes the size of a batch that contains only the record
+    /// @param nowNs the monotonic time
+    /// @param flushEpoch the flush epoch of the new batch, if one is started
+    /// @return the open batch's previous buffer if the batch moved, or `null` if a new batch was
+    ///   started
     public byte @Nullable [] offerBuffer(
             byte[] buffer, int singleBatchBytes, long nowNs, long flushEpoch) {
         if (openBatch != null) {
@@ -120,14 +121,15 @@ public final class PartitionAccumulator<C> {
         return null;
     }
 
-    /// Whether there is no record.
+    /// Returns whether there are no batches.
     public boolean isEmpty() {
         return openBatch == null && fullBatches.isEmpty();
     }
 
-    /// When a batch may be taken: now if one is full, else when the open one has lingered.
+    /// Returns when the next batch is ready: now if one is full, otherwise when the open batch's
+    /// linger time ends.
     ///
-    /// @return monotonic time; `Long.MAX_VALUE` without records
+    /// @return a monotonic time, or `Long.MAX_VALUE` if there are no records
     public long readyAtNs(long nowNs) {
         if (!fullBatches.isEmpty()) {
             return nowNs;
@@ -137,10 +139,9 @@ public final class PartitionAccumulator<C> {
                 : openBatch.createdNs() + settings.lingerNs();
     }
 
-    /// Takes the oldest full batch.
+    /// Removes and returns the oldest full batch, or `null` if there is none.
     ///
-    /// @param onlyIfExpired takes it only if its deadline has passed
-    /// @return `null` if there is none
+    /// @param onlyIfExpired whether to return the batch only if its delivery deadline has passed
     public @Nullable ProducerBatch<C> pollFull(long nowNs, boolean onlyIfExpired) {
         var oldest = fullBatches.peek();
         return oldest == null || (onlyIfExpired && !oldest.isExpired(nowNs))
@@ -148,10 +149,11 @@ public final class PartitionAccumulator<C> {
                 : fullBatches.poll();
     }
 
-    /// Takes the oldest batch that is full or has lingered.
+    /// Removes and returns the oldest batch that is full or has finished lingering, or `null` if
+    /// there is none.
     ///
-    /// @param ignoreLinger takes an open batch at once: a flush, or memory is short
-    /// @return `null` if there is none
+    /// @param ignoreLinger whether to return an open batch immediately, for a flush or when memory
+    ///   is low
     public @Nullable ProducerBatch<C> poll(long nowNs, boolean ignoreLinger) {
         if (!fullBatches.isEmpty()) {
             return fullBatches.poll();
@@ -164,9 +166,8 @@ public final class PartitionAccumulator<C> {
         return takeOpen();
     }
 
-    /// Takes the oldest batch if its deadline has passed.
-    ///
-    /// @return `null` if it has not
+    /// Removes and returns the oldest batch if its delivery deadline has passed, and otherwise
+    /// returns `null`.
     public @Nullable ProducerBatch<C> pollExpired(long nowNs) {
         if (!fullBatches.isEmpty()) {
             return pollFull(nowNs, true);
@@ -180,8 +181,8 @@ public final class PartitionAccumulator<C> {
         var batch = openBatch;
         openBatch = null;
         if (batch != null) {
-            // The next one begins where this one ended, so steady traffic never grows and sparse
-            // traffic shrinks.
+            // Size the next buffer from this batch, so that steady traffic needs no growth and
+            // sparse traffic gets smaller buffers.
             initialBufferBytes = initialBufferBytesAfter(batch);
         }
         return batch;

@@ -13,24 +13,25 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 
-/// The batches of one partition between accumulator and answer, in sequence order.
+/// Holds a producer's batches for one partition from when they leave the accumulator until they are
+/// acknowledged. It assigns their sequence numbers and preserves their order across retries.
 ///
-/// **Order.** A batch is sent only when every one before it is on its way. When one comes back,
-/// nothing is sent until all that are on their way have come back too; then they go again, from the
-/// first, with the sequences they had.
+/// **Ordering.** A batch is sent only when all earlier batches are in flight or complete. After a
+/// retriable failure, nothing is sent until all in-flight requests have finished. The batches are
+/// then resent in order with their original sequence numbers.
 ///
-/// **Sequences.** They are given when a batch is first sent. When one is taken out unstored
-/// (refused, or its time is over), those after it cannot follow: they get new sequences under a new
-/// epoch. That is safe for a batch that is known not to be stored: it never left, its answer said
-/// so, or the node refused it for the gap. One that may be stored keeps its sequence until an
-/// answer settles it.
+/// **Sequence numbers.** They are assigned when a batch is first sent. Removing an unstored batch
+/// (rejected or expired) leaves a gap, so the later batches get new sequence numbers under a new
+/// producer epoch. That is safe only for a batch that is known not to be stored: it was never sent,
+/// its response said so, or it was rejected because of the gap. A batch that may be stored keeps
+/// its sequence number until a response determines its outcome.
 ///
-/// **Window.** A node knows the last five batches of a producer again, no more. So a batch without
-/// an answer may have at most four sent after it, answered or not: what is answered keeps its place
-/// until all before it are.
+/// **Window.** A node detects duplicates only among a producer's last five batches. At most four
+/// batches may therefore follow an unacknowledged one, even if they are acknowledged, so a
+/// completed batch stays in the queue until all earlier ones are complete.
 final class PartitionSendQueue<C> {
 
-    /// One batch on its way to an answer.
+    /// A batch and its send state.
     static final class Entry<C> {
         final ProducerBatch<C> batch;
         @Nullable ProducerIdAndEpoch identity;
@@ -38,13 +39,15 @@ final class PartitionSendQueue<C> {
         boolean isSent;
         boolean isInFlight;
 
-        /// An attempt ended without an answer that says whether the batch was stored.
+        /// Whether an attempt ended without a response that shows whether the batch was stored.
         boolean isMaybeStored;
 
-        /// It is answered, but one before it is not: it keeps its place, see the class comment.
+        /// Whether the batch is complete but still occupies the window, because an earlier batch is
+        /// not.
         boolean isDone;
 
-        /// Its senders were told already; only its place in the sequence counts.
+        /// Whether the batch's callbacks have already been failed, so that it matters only for the
+        /// sequence.
         boolean isAbandoned;
 
         @Nullable RuntimeException lastCause;
@@ -64,12 +67,13 @@ final class PartitionSendQueue<C> {
     private int inFlight;
     private boolean isDraining;
 
-    /// A batch was taken out that may be missing in the sequence, so that no later one can follow.
+    /// Whether a removed batch may have left a gap in the sequence numbers, which later batches
+    /// cannot follow.
     private boolean hasGap;
 
     private boolean needsIdentity;
 
-    /// What went wrong since the last answer; `null`: nothing.
+    /// The last error since the last acknowledgement, or `null`.
     private @Nullable RuntimeException lastFailure;
 
     private boolean isBackingOff;
@@ -85,18 +89,18 @@ final class PartitionSendQueue<C> {
         return node;
     }
 
-    /// Why it does not get on; `null`: nothing failed since the last answer.
+    /// Returns the last error since the last acknowledgement, or `null` if there is none.
     @Nullable RuntimeException lastFailure() {
         return lastFailure;
     }
 
-    /// The way to its node is closed for now.
+    /// Records an error that currently prevents the partition from sending.
     void recordFailure(RuntimeException cause) {
         lastFailure = cause;
     }
 
-    /// Another node is to be sent to. What is on its way to the one before it comes back first, or
-    /// it could be overtaken.
+    /// Sets the node to send to. Requests in flight to the previous node must finish first, or
+    /// later batches could overtake them.
     void setLeader(@Nullable String newNode) {
         isDraining |= inFlight > 0 && !Objects.equals(newNode, node);
         node = newNode;
@@ -106,8 +110,8 @@ final class PartitionSendQueue<C> {
         return unresolved.isEmpty();
     }
 
-    /// Whether another batch may be brought: the window has room and what is here has all been
-    /// sent.
+    /// Returns whether another batch may be added: the window is not full, all batches have been
+    /// sent, and the queue is not recovering from a failure.
     boolean hasCapacity() {
         return unresolved.size() < maxInFlight && nextUnsent() == null && !isDraining && !hasGap;
     }
@@ -116,7 +120,7 @@ final class PartitionSendQueue<C> {
         unresolved.add(new Entry<>(batch));
     }
 
-    /// The batch to send next, if one may be sent now.
+    /// Returns the next batch to send, or `null` if none may be sent now.
     @Nullable Entry<C> nextToSend(long nowNs) {
         if (isDraining || needsIdentity || (isBackingOff && nowNs - retryAtNs < 0)) {
             return null;
@@ -133,14 +137,15 @@ final class PartitionSendQueue<C> {
         return null;
     }
 
-    /// Whether it waits for a time to come.
+    /// Returns whether sending is blocked by a backoff, by draining requests, or by the need for a
+    /// new producer epoch.
     boolean isWaiting() {
         return isBackingOff || isDraining || needsIdentity;
     }
 
-    /// Gives a batch its sequence, if it has none, and counts it as on its way.
+    /// Assigns a sequence number to a batch that has none, and marks the batch as in flight.
     ///
-    /// @param current the producer's identity; `null`: unsequenced
+    /// @param current the producer's ID and epoch, or `null` if the producer is not idempotent
     void send(Entry<C> entry, @Nullable ProducerIdAndEpoch current) {
         isBackingOff = false;
         if (current != null && entry.identity == null) {
@@ -158,7 +163,7 @@ final class PartitionSendQueue<C> {
         inFlight++;
     }
 
-    /// Takes out a batch that is settled.
+    /// Marks a batch as delivered.
     void complete(Entry<C> entry) {
         clearInFlight(entry);
         lastFailure = null;
@@ -169,7 +174,8 @@ final class PartitionSendQueue<C> {
         checkGap();
     }
 
-    /// Takes out a batch that is not stored, or may not be: what follows it has a gap before it.
+    /// Removes a batch that was not, or may not have been, stored. If it has a sequence number,
+    /// this leaves a gap.
     void drop(Entry<C> entry) {
         clearInFlight(entry);
         unresolved.remove(entry);
@@ -178,7 +184,7 @@ final class PartitionSendQueue<C> {
         checkGap();
     }
 
-    /// Takes a batch back to send it again.
+    /// Requeues a batch for a retry after a backoff.
     void retry(
             Entry<C> entry,
             boolean isMaybeStored,
@@ -196,9 +202,9 @@ final class PartitionSendQueue<C> {
         checkGap();
     }
 
-    /// A batch came back because its sequence does not follow.
+    /// Handles a batch that was rejected for an out-of-order sequence number.
     ///
-    /// @return batches whose outcome nobody can tell now; they are out
+    /// @return the batches whose outcome can no longer be determined; they have been removed
     List<Entry<C>> onOutOfSequence(Entry<C> entry, RuntimeException cause, long nowNs) {
         clearInFlight(entry);
         entry.lastCause = cause;
@@ -206,8 +212,8 @@ final class PartitionSendQueue<C> {
         boolean isFirst = unresolved.peekFirst() == entry;
         hasGap |= isFirst;
         if (hasGap) {
-            // The refusal proves nothing about earlier attempts: they may lie with a replica that
-            // the refusing leader has not heard of, and that leads after it.
+            // The rejection proves nothing about earlier attempts. They may be stored on a replica
+            // that the rejecting leader has not heard from, and that becomes the leader later.
             for (Iterator<Entry<C>> entries = unresolved.iterator(); entries.hasNext(); ) {
                 var each = entries.next();
                 boolean isAffected = isFirst || each == entry;
@@ -226,7 +232,8 @@ final class PartitionSendQueue<C> {
         return lost;
     }
 
-    /// Tells a batch's senders no more; its place in the sequence stays while it is on its way.
+    /// Removes a batch whose callbacks have been failed. If it is in flight, it keeps its position
+    /// in the sequence until its request finishes.
     void abandon(Entry<C> entry) {
         if (entry.isInFlight) {
             entry.isAbandoned = true;
@@ -235,7 +242,8 @@ final class PartitionSendQueue<C> {
         }
     }
 
-    /// Batches whose deadline has passed and whose senders do not know it.
+    /// Returns the batches whose delivery deadline has passed and whose callbacks have not been
+    /// completed.
     List<Entry<C>> expired(long nowNs) {
         var expired = new ArrayList<Entry<C>>();
         for (var entry : unresolved) {
@@ -253,7 +261,8 @@ final class PartitionSendQueue<C> {
         return unresolved.stream().filter(entry -> !entry.isDone).toList();
     }
 
-    /// Whether it cannot go on under its identity, and which that is.
+    /// Returns whether the partition needs a newer producer ID or epoch than [#identity] before it
+    /// can continue.
     boolean needsIdentity() {
         return needsIdentity;
     }
@@ -262,7 +271,7 @@ final class PartitionSendQueue<C> {
         return identity;
     }
 
-    /// Begins anew at sequence 0.
+    /// Restarts at sequence number 0 with a new producer ID or epoch.
     void resetSequence(ProducerIdAndEpoch newIdentity) {
         identity = newIdentity;
         nextSequence = 0;

@@ -3,13 +3,13 @@ package dev.weir.client.core;
 
 import java.util.List;
 
-/// A node's word that a batch is stored.
+/// A leader's acknowledgement that a batch was stored, with its offset and durability.
 ///
-/// @param baseOffset of its first record; -1 when nothing is acknowledged
-/// @param leaderEpoch of the leader that appended it
-/// @param durability number of the level reached, as the wire has it
-/// @param replicas ids of the nodes that hold it
-/// @param durableReplicas ids of the nodes that have it on stable storage
+/// @param baseOffset the offset of the first record, or -1 with `acks=none`
+/// @param leaderEpoch the epoch of the leader that appended the batch
+/// @param durability the protobuf enum number of the durability level reached
+/// @param replicas the IDs of the nodes that have the batch
+/// @param durableReplicas the IDs of the nodes that have it on stable storage
 /// @param logAppendTimeMs the timestamp that the leader gave its records, or -1
 public record ProduceAck(
         long baseOffset,
@@ -19,6 +19,6 @@ public record ProduceAck(
         List<Integer> durableReplicas,
         long logAppendTimeMs) {
 
-    /// Stands for the answer that `acks=none` never gets.
+    /// The placeholder for `acks=none`, which gets no acknowledgement.
     public static final ProduceAck NONE = new ProduceAck(-1, -1, 1, List.of(), List.of(), -1);
 }

@@ -1,27 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.core;
 
-/// What a node answered to one produce request.
+/// A node's response to one produce request, classified by how the producer must react.
 public sealed interface ProduceAttemptResult {
 
-    /// Stored, now or by an earlier attempt.
+    /// The batch was stored, by this attempt or an earlier one.
     record Accepted(ProduceAck acknowledgement) implements ProduceAttemptResult {}
 
-    /// Not stored now; the same request may succeed later.
+    /// The attempt failed with a retriable error.
     ///
-    /// @param isMaybeStored whether it may have been appended all the same
-    /// @param isWrongNode whether another node should be asked
-    /// @param delayMs least time to wait; 0 if the node named none
+    /// @param isMaybeStored whether the batch may have been appended despite the error
+    /// @param isWrongNode whether the leader must be looked up again
+    /// @param delayMs the minimum delay before the retry, or 0 if the node specified none
     record Retry(boolean isMaybeStored, boolean isWrongNode, long delayMs, RuntimeException cause)
             implements ProduceAttemptResult {}
 
-    /// Not stored: its sequence does not follow the last one, or the node knows nothing of the
-    /// producer.
+    /// The batch was not stored, because its sequence number is out of order or the node has no
+    /// state for the producer.
     record OutOfSequence(RuntimeException cause) implements ProduceAttemptResult {}
 
-    /// Not stored: a newer epoch of the producer id exists.
+    /// The batch was not stored, because a newer epoch of the producer ID exists.
     record Fenced(RuntimeException cause) implements ProduceAttemptResult {}
 
-    /// Not stored, and never will be.
+    /// The batch was rejected with a non-retriable error.
     record Rejected(RuntimeException cause) implements ProduceAttemptResult {}
 }

@@ -11,14 +11,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// Which stream carries what: at most one stream a node, opened when there is something to send.
+/// Sends a producer's batches on produce streams, subject to flow-control credit. It keeps at most
+/// one stream per node and opens it when there is a batch to send. A helper of [ProducerCore].
 final class ProduceStreamManager<C> {
 
-    /// Silence after which a node may have ceased to lead.
+    /// The time without a response after which the partition's leader is looked up again.
     private static final long LEADER_CHECK_NS = 500_000_000;
 
-    /// Silence after which a node may be out of reach. A node that is only slow costs a connection
-    /// by finding out.
+    /// The time without a response after which the node is probed. For a node that is only slow,
+    /// this costs one extra connection.
     private static final long PROBE_AFTER_NS = 300_000_000;
 
     /// A batch above this size reserves the credit that it waits for. Otherwise the smaller batches
@@ -33,8 +34,8 @@ final class ProduceStreamManager<C> {
     private long lastStreamId;
     private long lastRequestId;
 
-    /// @param identity whose sequences batches get
-    /// @param effects where to add what is to be done
+    /// @param identity supplies the producer ID and epoch for batches
+    /// @param effects the list to which effects are appended
     ProduceStreamManager(
             ProducerCore.Settings settings,
             ProducerIdManager identity,
@@ -44,7 +45,7 @@ final class ProduceStreamManager<C> {
         this.effects = effects;
     }
 
-    /// The stream of this number; `null` if it is over.
+    /// Returns the stream with the given ID, or `null` if it is closed.
     @Nullable ProduceStreamState<C> find(long streamId) {
         for (var stream : nodes.values()) {
             if (stream.streamId() == streamId && !stream.isClosed()) {
@@ -54,25 +55,27 @@ final class ProduceStreamManager<C> {
         return null;
     }
 
-    /// The streams of all nodes that were ever sent to, those that are closed included.
+    /// Returns the stream state of every node used so far, including closed streams.
     Collection<ProduceStreamState<C>> all() {
         return nodes.values();
     }
 
-    /// Whether a node has no stream, nor one that is being opened.
+    /// Returns whether a node has no open or opening stream.
     boolean isClosed(@Nullable String node) {
         var stream = nodes.get(node);
         return stream == null || stream.isClosed();
     }
 
-    /// Begins a pass over all partitions, in the order of their claims to credit.
+    /// Clears the credit reservations before a pass over all partitions, which visits them in order
+    /// of priority for credit.
     void beginRound() {
         reservedNodes.clear();
     }
 
-    /// Sends a node what a partition has for it, as far as stream and credit allow.
+    /// Sends a partition's ready batches to a node while the stream is open and has credit. Opens
+    /// the stream if necessary.
     ///
-    /// @return whether something was sent
+    /// @return whether any batch was sent
     boolean sendReady(PartitionSendQueue<C> queue, String node, long nowNs) {
         var stream =
                 nodes.computeIfAbsent(
@@ -111,7 +114,8 @@ final class ProduceStreamManager<C> {
         int sizeBefore = entry.batch.sizeBytes();
         queue.send(entry, identity.current());
         stream.returnCredit(
-                sizeBefore - entry.batch.sizeBytes()); // compression, at the first sending
+                sizeBefore
+                        - entry.batch.sizeBytes()); // A batch is compressed when it is first sent.
         long requestId = ++lastRequestId;
         effects.add(new ProducerEffect.Send<>(stream.streamId(), requestId, queue.id, entry.batch));
         if (settings.expectsResponse()) {
@@ -122,9 +126,9 @@ final class ProduceStreamManager<C> {
         }
     }
 
-    /// A stream is over, and what it carried comes back.
+    /// Closes a failed stream and requeues its in-flight batches.
     ///
-    /// @return the partitions of what came back
+    /// @return the partitions of those batches
     Set<PartitionSendQueue<C>> onStreamLost(
             ProduceStreamState<C> stream, RuntimeException cause, long nowNs) {
         var lost = stream.onClosed(true, nowNs);
@@ -136,10 +140,11 @@ final class ProduceStreamManager<C> {
         return affected;
     }
 
-    /// A node that is silent for a while may be the leader no more, without knowing it. Once
-    /// another one is, the request goes there; until then it stays where it is.
+    /// Handles requests with overdue responses, whose node may have lost leadership without
+    /// detecting it. A request is retried once a different leader is known, and otherwise stays in
+    /// flight.
     ///
-    /// @return topics of which somebody should say who leads
+    /// @return the topics whose leaders should be looked up
     Set<String> checkOverdue(ProduceStreamState<C> stream, long nowNs) {
         if (stream.shouldProbe(nowNs, PROBE_AFTER_NS)) {
             effects.add(new ProducerEffect.ProbeNode<>(stream.node()));
@@ -151,19 +156,19 @@ final class ProduceStreamManager<C> {
                 topics.add(queue.id.topic());
             } else if (queue.node() != null) {
                 stream.abandon(overdue.getKey());
-                var cause = new IllegalStateException("no answer from " + stream.node());
+                var cause = new IllegalStateException("no response from " + stream.node());
                 queue.retry(overdue.getValue().entry(), true, 0, cause, nowNs);
             }
         }
         return topics;
     }
 
-    /// Ends the call of a stream.
+    /// Emits the effect that cancels a stream.
     void close(ProduceStreamState<C> stream) {
         effects.add(new ProducerEffect.CloseStream<>(stream.streamId()));
     }
 
-    /// Ends all that are not closed.
+    /// Cancels all streams that are not closed.
     void closeAll() {
         for (var stream : nodes.values()) {
             if (!stream.isClosed()) {

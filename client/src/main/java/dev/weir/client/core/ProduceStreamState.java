@@ -6,13 +6,14 @@ import org.jspecify.annotations.Nullable;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/// The produce stream to one node: its state, its credit, its unanswered requests.
+/// The state of a producer's stream to one node: whether it is open, its flow-control credit, and
+/// its in-flight requests.
 ///
-/// **Invariant:** `creditBytes >= 0`: what a request may have at most is taken before it is sent,
-/// and what it did not need is given back when its size is known.
+/// Invariant: `creditBytes >= 0`. A request's maximum size is deducted before it is sent, and the
+/// excess is returned once its actual size is known.
 final class ProduceStreamState<C> {
 
-    /// One request without an answer.
+    /// A request that is waiting for its response.
     record InFlightRequest<C>(
             PartitionSendQueue<C> partition, PartitionSendQueue.Entry<C> entry, long sentAtNs) {}
 
@@ -68,10 +69,10 @@ final class ProduceStreamState<C> {
         windowBytes = initialCreditBytes;
     }
 
-    /// Forgets the stream.
+    /// Marks the stream as closed.
     ///
-    /// @param isFailure whether to wait before opening another
-    /// @return what was unanswered, in the order sent
+    /// @param isFailure whether to back off before opening another stream
+    /// @return the requests that were in flight, in the order in which they were sent
     Map<Long, InFlightRequest<C>> onClosed(boolean isFailure, long nowNs) {
         state = State.CLOSED;
         creditBytes = 0;
@@ -84,7 +85,8 @@ final class ProduceStreamState<C> {
         return lost;
     }
 
-    /// Takes credit for a request of at most this size, if there is enough.
+    /// Deducts credit for a request of at most `maxBytes`, and returns `false` if there is not
+    /// enough.
     boolean tryCharge(long maxBytes) {
         if (creditBytes < maxBytes) {
             return false;
@@ -93,7 +95,7 @@ final class ProduceStreamState<C> {
         return true;
     }
 
-    /// Whether the credit suffices for such a request once all others are answered.
+    /// Returns whether a request of this size fits into the full credit window.
     boolean canEverCharge(long maxBytes) {
         return maxBytes <= windowBytes;
     }
@@ -111,7 +113,8 @@ final class ProduceStreamState<C> {
         return inFlight.remove(requestId);
     }
 
-    /// Requests that have waited for longer than a time, by id, oldest first.
+    /// Returns the requests that have been in flight for longer than `thresholdNs`, by request ID,
+    /// oldest first.
     Map<Long, InFlightRequest<C>> overdue(long nowNs, long thresholdNs) {
         var overdue = new LinkedHashMap<Long, InFlightRequest<C>>();
         for (var request : inFlight.entrySet()) {
@@ -123,7 +126,8 @@ final class ProduceStreamState<C> {
         return overdue;
     }
 
-    /// Whether the oldest request has waited for longer than a time, said once in such a time.
+    /// Returns whether the oldest request has been in flight for longer than `thresholdNs`. Returns
+    /// `true` at most once per `thresholdNs`.
     boolean shouldProbe(long nowNs, long thresholdNs) {
         if (inFlight.isEmpty()
                 || nowNs - inFlight.values().iterator().next().sentAtNs() <= thresholdNs
@@ -135,12 +139,14 @@ final class ProduceStreamState<C> {
         return true;
     }
 
-    /// Waits no more for an answer. Should it come, it brings credit only.
+    /// Stops waiting for a request's response. If the response still arrives, only its credit is
+    /// used.
     void abandon(long requestId) {
         inFlight.remove(requestId);
     }
 
-    /// Whether the oldest request, or the opening, has waited for longer than a time.
+    /// Returns whether opening the stream, or its oldest request, has taken longer than
+    /// `timeoutNs`.
     boolean isTimedOut(long nowNs, long timeoutNs) {
         return switch (state) {
             case CLOSED -> false;

@@ -13,10 +13,13 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A batch from its first record to its answer. Open: records go straight into its memory. Sealed,
-/// when it is first sent: bytes that change only if the producer's identity does.
+/// A record batch and its records' callbacks, from the first append until the batch is acknowledged
+/// or fails.
 ///
-/// @param <C> what a record's sender is told through
+/// While the batch is open, records are encoded directly into its buffer. It is sealed when it is
+/// first sent; after that, only its producer ID, epoch and sequence number can change.
+///
+/// @param <C> the type of a record's completion callback
 public final class ProducerBatch<C> {
 
     private final RecordBatchBuilder builder;
@@ -27,12 +30,12 @@ public final class ProducerBatch<C> {
     private byte[] buffer;
     private @Nullable ByteBuffer bytes;
 
-    /// An empty batch.
+    /// Creates an empty batch.
     ///
-    /// @param buffer all that it may become, in bytes
-    /// @param createdNs monotonic time
-    /// @param deadlineNs monotonic time by which it is to be answered
-    /// @param flushEpoch the shell's mark, given back as it is
+    /// @param buffer the buffer to encode into, whose length limits the batch size
+    /// @param createdNs the monotonic time of creation
+    /// @param deadlineNs the monotonic time at which the delivery timeout expires
+    /// @param flushEpoch an opaque value that the caller uses to track flushes
     ProducerBatch(
             Compression compression,
             byte[] buffer,
@@ -59,15 +62,16 @@ public final class ProducerBatch<C> {
         return true;
     }
 
-    /// @return the memory before
+    /// Moves the batch into a larger buffer and returns the previous one.
     byte[] moveTo(byte[] larger) {
         buffer = larger;
         return builder.moveTo(larger);
     }
 
-    /// Gives the batch its identity; seals it the first time.
+    /// Writes the producer ID, epoch and base sequence into the batch. The first call seals the
+    /// batch.
     ///
-    /// @param identity `null`: unsequenced
+    /// @param identity `null` if the producer is not idempotent
     void setProducerState(@Nullable ProducerIdAndEpoch identity, int baseSequence) {
         if (bytes == null) {
             if (identity != null) {
@@ -80,7 +84,7 @@ public final class ProducerBatch<C> {
         }
     }
 
-    /// The records, whether the batch was sealed or not: it is then.
+    /// Returns a reader over the records. Seals the batch if it is still open.
     public RecordReader records() {
         if (bytes == null) {
             bytes = builder.build();
@@ -88,17 +92,17 @@ public final class ProducerBatch<C> {
         return RecordReader.open(RecordBatch.at(bytes, 0));
     }
 
-    /// The bytes to send.
+    /// Returns the encoded batch.
     ///
-    /// @throws IllegalStateException before it was first given to send
+    /// @throws IllegalStateException if the batch is not sealed
     public ByteBuffer bytes() {
         if (bytes == null) {
-            throw new IllegalStateException("not sealed");
+            throw new IllegalStateException("the batch is not sealed");
         }
         return bytes;
     }
 
-    /// Size when sent; before, the largest it can have.
+    /// Returns the encoded size, or an upper bound while the batch is open.
     public int sizeBytes() {
         return bytes == null ? builder.sizeBytes() : bytes.limit();
     }
@@ -107,32 +111,33 @@ public final class ProducerBatch<C> {
         return builder.recordCount();
     }
 
-    /// Whom to tell about the record at an index.
+    /// Returns the callback of the record at a zero-based index.
     public C callback(int index) {
         return callbacks.get(index);
     }
 
-    /// The array it is built in; counts against the producer's memory until the batch is answered.
+    /// Returns the backing buffer, which counts against the producer's buffer memory until the
+    /// batch completes.
     public byte[] buffer() {
         return buffer;
     }
 
-    /// The mark that the shell gave it.
+    /// Returns the flush epoch that the batch was created with.
     public long flushEpoch() {
         return flushEpoch;
     }
 
-    /// Monotonic time of its first record.
+    /// Returns the monotonic time of the first record.
     public long createdNs() {
         return createdNs;
     }
 
-    /// Monotonic time by which it is to be answered.
+    /// Returns the monotonic time at which the delivery timeout expires.
     public long deadlineNs() {
         return deadlineNs;
     }
 
-    /// Whether that time has come.
+    /// Returns whether the delivery timeout has expired.
     public boolean isExpired(long nowNs) {
         return nowNs - deadlineNs >= 0;
     }

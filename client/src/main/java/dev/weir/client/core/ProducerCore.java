@@ -13,26 +13,29 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// A producer's decisions after batching: which batch goes when, on which stream, with which
-/// sequence, and what an answer or its absence means.
+/// The state machine that sends a producer's batches. It decides when and to which node each batch
+/// is sent, assigns sequence numbers, and handles responses, retries and timeouts.
 ///
-/// The shell reports events, each with the time, and carries out the effects in order. At most one
-/// stream a node. Order and sequences are [PartitionSendQueue]' rules, credit is
-/// [ProduceStreamState]'s.
+/// It does no I/O: the caller reports each event with the current monotonic time and performs the
+/// returned effects in order. [PartitionSendQueue] implements ordering and sequence numbers, and
+/// [ProduceStreamState] tracks the flow-control credit of the single stream to each node.
 ///
-/// @param <C> what a record's sender is told through
+/// Not thread-safe.
+///
+/// @param <C> the type of a record's completion callback
 public final class ProducerCore<C> {
 
-    /// Most that a request has beside its batch: the longest topic name and the fields around it.
+    /// The maximum size of a produce request without its batch: the longest topic name plus the
+    /// other fields.
     public static final int REQUEST_OVERHEAD_BYTES = 512;
 
-    /// How a producer sends.
+    /// The settings for sending batches.
     ///
-    /// @param isIdempotent whether batches are sequenced
-    /// @param expectsResponse `false`: `acks=none`
-    /// @param maxInFlight unanswered batches of one partition
-    /// @param requestTimeoutNs silence after which a stream is given up
-    /// @param seed of the spread of delays
+    /// @param isIdempotent whether batches carry sequence numbers
+    /// @param expectsResponse `false` for `acks=none`
+    /// @param maxInFlight the maximum number of unacknowledged batches per partition
+    /// @param requestTimeoutNs how long to wait for a response before closing the stream
+    /// @param seed the seed for backoff jitter
     public record Settings(
             boolean isIdempotent,
             boolean expectsResponse,
@@ -51,10 +54,12 @@ public final class ProducerCore<C> {
     private final Map<String, TopicSize> sizes = new HashMap<>();
     private @Nullable RuntimeException fatalError;
 
-    /// @param cause what is said of partitions beyond
+    /// A topic's current partition count.
+    ///
+    /// @param cause the error to report for partitions at or above that count
     private record TopicSize(int partitions, RuntimeException cause) {}
 
-    /// A producer without partitions, streams or identity.
+    /// Creates a core that has no leaders, streams or producer ID yet.
     public ProducerCore(Settings settings) {
         this.settings = settings;
         this.lookups = new LeaderLookupThrottle(settings.seed());
@@ -63,32 +68,35 @@ public final class ProducerCore<C> {
         this.streams = new ProduceStreamManager<>(settings, identity, effects);
     }
 
-    /// Whether a partition's next batch may be brought to [#onBatch].
+    /// Returns whether a partition's next batch may be passed to [#onBatch].
     public boolean hasCapacity(TopicPartition partition) {
         var queue = partitions.get(partition);
         return queue == null || queue.hasCapacity();
     }
 
-    /// Whether a topic has batches without an answer. What is known of its partitions' sequences
-    /// stays also without: begun anew, they would let new records pass for old ones.
+    /// Returns whether a topic has pending batches. The sequence state of its partitions is kept
+    /// even if it has none, because restarted sequence numbers would make new records look like
+    /// duplicates.
     public boolean hasBatches(String topic) {
         return active.stream().anyMatch(queue -> queue.id.topic().equals(topic));
     }
 
-    /// Whether time alone can bring about effects soon: something waits for a delay to pass.
+    /// Returns whether a partition is waiting to retry or reconnect, so that [#onTick] should be
+    /// called more often.
     public boolean isWaiting() {
         return active.stream()
                 .anyMatch(queue -> queue.isWaiting() || streams.isClosed(queue.node()));
     }
 
-    /// Why a partition does not get on: what its last attempt, or the way to its node, failed with.
-    /// `null`: nothing did since the last answer.
+    /// Returns a partition's last send or connection error since its last acknowledgement, or
+    /// `null` if there is none.
     public @Nullable RuntimeException lastFailure(TopicPartition partition) {
         var queue = partitions.get(partition);
         return queue == null ? null : queue.lastFailure();
     }
 
-    /// Why a partition with batches that wait does not get on; `null`: nothing failed.
+    /// Returns the last error of an arbitrary partition with pending batches, or `null` if there is
+    /// none.
     public @Nullable RuntimeException lastFailure() {
         for (var queue : active) {
             if (queue.lastFailure() != null) {
@@ -98,7 +106,7 @@ public final class ProducerCore<C> {
         return null;
     }
 
-    /// A batch was filled, and its partition has room for it.
+    /// Accepts a batch for sending. The partition must have capacity ([#hasCapacity]).
     public List<ProducerEffect<C>> onBatch(
             TopicPartition partition, ProducerBatch<C> batch, long nowNs) {
         if (fatalError != null) {
@@ -114,13 +122,15 @@ public final class ProducerCore<C> {
         return drainEffects();
     }
 
-    /// A node said who leads a topic's partitions.
+    /// Handles the result of a leader lookup.
     ///
-    /// One answer is one event: taken partition by partition, each would ask again for those that
-    /// come after it, and every answer to that as often again.
+    /// The whole response must be one event. Applied partition by partition, each step would
+    /// trigger another lookup for the remaining partitions, and the lookups would multiply.
     ///
-    /// @param leaders where to send each partition's batches; what is left out stays where it is
-    /// @param isComplete whether all have; else it is asked again later
+    /// @param leaders the node to send each partition's batches to; omitted partitions keep their
+    ///   current node
+    /// @param isComplete whether all partitions have a known leader; if not, the lookup is retried
+    ///   later
     public List<ProducerEffect<C>> onLeaders(
             String topic, Map<TopicPartition, String> leaders, boolean isComplete, long nowNs) {
         if (isComplete) {
@@ -133,10 +143,10 @@ public final class ProducerCore<C> {
         return drainEffects();
     }
 
-    /// A topic has so many partitions now. Only one that was made anew under its name can have
-    /// fewer than before; what was for the others is not stored any more, or never was.
+    /// Handles a changed partition count. The count decreases only if the topic was re-created, in
+    /// which case no batch sent to a removed partition is stored any longer.
     ///
-    /// @param cause what to say of partitions that are gone
+    /// @param cause the error to report for the removed partitions
     public List<ProducerEffect<C>> onPartitions(
             String topic, int count, RuntimeException cause, long nowNs) {
         sizes.put(topic, new TopicSize(count, cause));
@@ -144,9 +154,10 @@ public final class ProducerCore<C> {
         return drainEffects();
     }
 
-    /// Nobody could say who leads a topic's partitions.
+    /// Handles a failed leader lookup.
     ///
-    /// @param rejection why there is no sense in asking again; `null`: ask again later
+    /// @param rejection a non-retriable error, which fails the batches of partitions without a
+    ///   known leader; `null` if the error is retriable
     public List<ProducerEffect<C>> onLeadersUnknown(
             String topic, @Nullable RuntimeException rejection, long nowNs) {
         lookups.onFailure(topic, nowNs);
@@ -161,9 +172,9 @@ public final class ProducerCore<C> {
         return drainEffects();
     }
 
-    /// A stream is open.
+    /// Handles a stream that has opened.
     ///
-    /// @param creditBytes what may be sent before the first answer
+    /// @param creditBytes the initial flow-control credit
     public List<ProducerEffect<C>> onStreamOpened(long streamId, long creditBytes, long nowNs) {
         var stream = streams.find(streamId);
         if (stream != null) {
@@ -173,8 +184,8 @@ public final class ProducerCore<C> {
         return drainEffects();
     }
 
-    /// A stream ended or could not be opened. Every request on it without an answer may have been
-    /// carried out.
+    /// Handles a stream that ended or could not be opened. Its in-flight batches are retried and
+    /// count as possibly stored.
     public List<ProducerEffect<C>> onStreamEnded(
             long streamId, RuntimeException cause, long nowNs) {
         var stream = streams.find(streamId);
@@ -185,7 +196,7 @@ public final class ProducerCore<C> {
         return drainEffects();
     }
 
-    /// A request had less bytes than were set aside for it.
+    /// Returns the part of a request's reserved credit that exceeds its actual size.
     public void onSent(long streamId, TopicPartition partition, int batchBytes, int requestBytes) {
         var stream = streams.find(streamId);
         if (stream != null) {
@@ -193,11 +204,11 @@ public final class ProducerCore<C> {
         }
     }
 
-    /// A node answered, or granted credit alone.
+    /// Handles a produce response, which may carry only credit.
     ///
-    /// @param requestId unknown ones bring credit only
-    /// @param outcome `null`: no word about a request
-    /// @param creditBytes granted with it
+    /// @param requestId the request that it responds to; if it is unknown, only the credit is used
+    /// @param outcome the result of the request, or `null` if the response has none
+    /// @param creditBytes the credit that the response grants
     public List<ProducerEffect<C>> onResponse(
             long streamId,
             long requestId,
@@ -220,18 +231,18 @@ public final class ProducerCore<C> {
         return drainEffects();
     }
 
-    /// A producer identity was given.
+    /// Handles a newly assigned producer ID or epoch.
     public List<ProducerEffect<C>> onIdentity(ProducerIdAndEpoch newIdentity, long nowNs) {
         identity.onSuccess(newIdentity);
         sendPending(nowNs);
         return drainEffects();
     }
 
-    /// Handles a failed request for a producer identity. The request is repeated in either case, so
-    /// the producer recovers when the cause is gone (as in Kafka since KAFKA-13668).
+    /// Handles a failed request for a producer ID or epoch. The request is retried in either case,
+    /// so the producer recovers when the cause is gone (as in Kafka since KAFKA-13668).
     ///
-    /// @param rejection a non-retriable error, which fails the batches that wait for the identity
-    ///   now; `null` if the error is retriable
+    /// @param rejection a non-retriable error, which fails the batches that are currently waiting
+    ///   for the ID; `null` if the error is retriable
     public List<ProducerEffect<C>> onIdentityFailed(
             @Nullable RuntimeException rejection, long nowNs) {
         identity.onFailure(rejection == null, nowNs);
@@ -248,21 +259,21 @@ public final class ProducerCore<C> {
         return drainEffects();
     }
 
-    /// The producer ends: what is not answered by now fails.
+    /// Fails all pending batches and closes all streams.
     public List<ProducerEffect<C>> onClosed(RuntimeException cause) {
         fail(cause);
         streams.closeAll();
         return drainEffects();
     }
 
-    /// Time passed.
+    /// Runs the timers: request timeouts, delivery timeouts, node probes and retries.
     public List<ProducerEffect<C>> onTick(long nowNs) {
         for (var stream : streams.all()) {
             if (stream.isTimedOut(nowNs, settings.requestTimeoutNs())) {
                 streams.close(stream);
                 onStreamLost(
                         stream,
-                        new IllegalStateException("no answer from " + stream.node()),
+                        new IllegalStateException("no response from " + stream.node()),
                         nowNs);
             } else {
                 streams.checkOverdue(stream, nowNs).forEach(topic -> refreshLeaders(topic, nowNs));
@@ -291,7 +302,8 @@ public final class ProducerCore<C> {
         var affected = streams.onStreamLost(stream, cause, nowNs);
         for (var queue : active) {
             if (affected.contains(queue) || stream.node().equals(queue.node())) {
-                // The leader may be another by now; until someone says so the same node is tried.
+                // The leader may have changed. Keep retrying the same node until a lookup reports
+                // another.
                 queue.recordFailure(cause);
                 requestLeaders(queue.id.topic(), nowNs);
             }
@@ -318,7 +330,7 @@ public final class ProducerCore<C> {
         return queue.isEmpty() && (!queue.needsIdentity() || removalCause(queue.id) != null);
     }
 
-    /// Why a partition is none any more; `null`: it is one.
+    /// Returns the error for a partition that no longer exists, or `null` if it exists.
     private @Nullable RuntimeException removalCause(TopicPartition id) {
         var size = sizes.get(id.topic());
         return size == null || id.partition() < size.partitions ? null : size.cause;
@@ -333,7 +345,7 @@ public final class ProducerCore<C> {
             requestLeaders(queue.id.topic(), nowNs);
         }
         if (node != null && streams.sendReady(queue, node, nowNs)) {
-            // Last in line for the next credit, so that no partition takes it all.
+            // Move to the end of the order, so that one partition cannot take all the credit.
             active.remove(queue);
             active.add(queue);
         }

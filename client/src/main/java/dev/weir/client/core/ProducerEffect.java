@@ -5,51 +5,53 @@ import dev.weir.client.TopicPartition;
 
 import org.jspecify.annotations.Nullable;
 
-/// What the shell has to do. Effects are carried out in the order given.
+/// An action that [ProducerCore] asks its caller to perform, such as sending a batch or completing
+/// its callbacks. Effects must be performed in order.
 ///
-/// @param <C> what a record's sender is told through
+/// @param <C> the type of a record's completion callback
 public sealed interface ProducerEffect<C> {
 
-    /// Sends a batch on a stream and then says how many bytes the request had:
+    /// Sends a batch on a stream. The caller then reports the request's size to
     /// [ProducerCore#onSent].
     record Send<C>(long streamId, long requestId, TopicPartition partition, ProducerBatch<C> batch)
             implements ProducerEffect<C> {}
 
-    /// Opens a produce stream to a node: answered by [ProducerCore#onStreamOpened] or
+    /// Opens a produce stream to a node. The result is reported to [ProducerCore#onStreamOpened] or
     /// [ProducerCore#onStreamEnded].
     record OpenStream<C>(String node, long streamId) implements ProducerEffect<C> {}
 
-    /// Gives a stream up. Nothing more of it is of interest.
+    /// Cancels a stream.
     record CloseStream<C>(long streamId) implements ProducerEffect<C> {}
 
-    /// Finds out whether a node that owes an answer can be reached at all. If it cannot, its stream
-    /// ends ([ProducerCore#onStreamEnded]) and what is meant for it goes another way.
+    /// Checks whether a node with an overdue response is reachable. If it is not, its stream ends
+    /// ([ProducerCore#onStreamEnded]) and its batches are routed through another node.
     record ProbeNode<C>(String node) implements ProducerEffect<C> {}
 
-    /// Takes a producer id, or the next epoch of one: answered by [ProducerCore#onIdentity] or
-    /// [ProducerCore#onIdentityFailed].
+    /// Requests a new producer ID or an epoch bump. The result is reported to
+    /// [ProducerCore#onIdentity] or [ProducerCore#onIdentityFailed].
     ///
-    /// @param last the identity to follow; `null` for a new one
+    /// @param last the ID and epoch to bump, or `null` for a new ID
     record InitProducerId<C>(@Nullable ProducerIdAndEpoch last) implements ProducerEffect<C> {}
 
-    /// Asks who leads a topic's partitions: answered by [ProducerCore#onLeaders] or
-    /// [ProducerCore#onLeadersUnknown].
+    /// Looks up the leaders of a topic's partitions. The result is reported to
+    /// [ProducerCore#onLeaders] or [ProducerCore#onLeadersUnknown].
     record FindLeaders<C>(String topic) implements ProducerEffect<C> {}
 
-    /// Tells the senders of a batch's records, and takes its memory back.
+    /// Completes the callbacks of a delivered batch and releases its buffer.
     record Delivered<C>(
             TopicPartition partition, ProducerBatch<C> batch, ProduceAck acknowledgement)
             implements ProducerEffect<C> {}
 
-    /// The batch's partition is gone with its topic, and another topic has the name now. It is not
-    /// stored: its records may be sent anew, to the partitions that there are.
+    /// Returns a batch whose partition no longer exists because the topic was re-created with fewer
+    /// partitions. The batch was not stored, so its records may be resent to the existing
+    /// partitions.
     ///
-    /// @param cause for the senders of records that cannot be
+    /// @param cause the error for records that cannot be resent
     record Displaced<C>(TopicPartition partition, ProducerBatch<C> batch, RuntimeException cause)
             implements ProducerEffect<C> {}
 
-    /// Tells the senders of a batch's records. Its memory must not be used again: a request with it
-    /// may still lie in a connection.
+    /// Fails the callbacks of a batch. Its buffer must not be reused, because a request that
+    /// references it may still be queued on a connection.
     record Failed<C>(TopicPartition partition, ProducerBatch<C> batch, BatchFailure failure)
             implements ProducerEffect<C> {}
 }

@@ -3,7 +3,8 @@ package dev.weir.client.core;
 
 import org.jspecify.annotations.Nullable;
 
-/// The producer's newest identity, and whether another is being asked for.
+/// Tracks an idempotent producer's current ID and epoch, and the retries of the `InitProducer`
+/// request that obtains an ID or bumps the epoch.
 final class ProducerIdManager {
 
     private final RetryBackoff backoff;
@@ -23,7 +24,7 @@ final class ProducerIdManager {
         return current;
     }
 
-    /// The identity that the next one is to follow; `null`: a new producer id.
+    /// Returns the ID and epoch that the next request should bump, or `null` to request a new ID.
     @Nullable ProducerIdAndEpoch predecessor() {
         return needsNewProducerId || current == null
                 ? null
@@ -31,12 +32,12 @@ final class ProducerIdManager {
                         current.producerId(), (short) (current.producerEpoch() + skippedEpochs));
     }
 
-    /// What was asked for is refused. An epoch may have been given in an answer that was lost, and
-    /// only the last one given can be followed: so the next attempt names the epoch after. The same
-    /// producer id is kept as long as possible, because its newer epoch fences requests that still
-    /// lie in some connection.
+    /// Selects what to request after an epoch bump was rejected. Only the latest epoch can be
+    /// bumped, and a lost response may already have assigned one, so the next request tries the
+    /// following epoch. A new ID is the last resort, because only a newer epoch of the same ID
+    /// fences old requests that are still in transit.
     ///
-    /// @return `false` if a new producer id was what was refused
+    /// @return `false` if the rejected request was already for a new ID
     boolean tryFallback() {
         if (predecessor() == null) {
             return false;
@@ -49,7 +50,7 @@ final class ProducerIdManager {
         return true;
     }
 
-    /// @return whether to ask now
+    /// Returns whether a request may be sent now, and if so marks it as in flight.
     boolean tryBeginRequest(long nowNs) {
         if (isRequestInFlight || (isBackingOff && nowNs - retryAtNs < 0)) {
             return false;
@@ -68,7 +69,7 @@ final class ProducerIdManager {
         backoff.reset();
     }
 
-    /// There will be no answer, or a refusal.
+    /// Starts a backoff after a request was rejected or its response was lost.
     void onFailure(boolean isResponseLost, long nowNs) {
         if (isResponseLost) {
             lostResponses++;

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.core;
 
-/// How long to wait before another attempt: doubling from a first to a largest delay, each spread
-/// by up to a fifth in either direction, so that clients cut off together do not return together.
+/// Exponential backoff with jitter. The delay doubles from an initial to a maximum value and is
+/// randomized by up to 20% in either direction, so that clients that were disconnected together do
+/// not retry together.
 ///
-/// The spread comes from a seed: the same seed gives the same delays.
+/// The same seed produces the same delays. Not thread-safe.
 public final class RetryBackoff {
 
     private static final int JITTER_PERCENT = 20;
@@ -14,13 +15,17 @@ public final class RetryBackoff {
     private long seed;
     private long nextMs;
 
-    /// A backoff at its first delay.
+    /// Creates a backoff.
     ///
-    /// @param initialMs first delay before its spread, at least 1
-    /// @param maxMs largest delay before its spread
+    /// @param initialMs the first delay before jitter, at least 1
+    /// @param maxMs the maximum delay before jitter, at least `initialMs`
     public RetryBackoff(long initialMs, long maxMs, long seed) {
         if (initialMs < 1 || maxMs < initialMs) {
-            throw new IllegalArgumentException("firstMs " + initialMs + ", largestMs " + maxMs);
+            throw new IllegalArgumentException(
+                    "backoff requires 1 <= initialMs <= maxMs, but initialMs is "
+                            + initialMs
+                            + " and maxMs is "
+                            + maxMs);
         }
         this.initialMs = initialMs;
         this.maxMs = maxMs;
@@ -28,24 +33,26 @@ public final class RetryBackoff {
         this.nextMs = initialMs;
     }
 
-    /// 50 ms to 100 ms: questions that someone waits for, and a node that starts is there in about
-    /// a second.
+    /// Returns a backoff from 50 ms to 100 ms for blocking calls. It is short because a caller is
+    /// waiting and a node starts in about a second.
     public static RetryBackoff forCalls(long seed) {
         return new RetryBackoff(50, 100, seed);
     }
 
-    /// 20 ms to 1 s: a stream that broke; a new leader is often there in a moment.
+    /// Returns a backoff from 20 ms to 1 s for broken streams, after which a new leader is often
+    /// available quickly.
     public static RetryBackoff forStreams(long seed) {
         return new RetryBackoff(20, 1_000, seed);
     }
 
-    /// 10 ms to 200 ms: a partition whose leader is being elected, which takes a few tenths of a
-    /// second.
+    /// Returns a backoff from 10 ms to 200 ms for leader elections, which take a few hundred
+    /// milliseconds.
     public static RetryBackoff forLeaders(long seed) {
         return new RetryBackoff(10, 200, seed);
     }
 
-    /// The delay before the next attempt, in milliseconds. Each call counts as one failed attempt.
+    /// Returns the delay before the next attempt, in milliseconds. Each call counts as one failed
+    /// attempt.
     public long nextDelayMs() {
         long delay = nextMs;
         nextMs = Math.min(maxMs, nextMs * 2);
@@ -53,7 +60,7 @@ public final class RetryBackoff {
         return jitter == 0 ? delay : delay - jitter + Math.floorMod(nextRandom(), 2 * jitter + 1);
     }
 
-    /// Begins again at the first delay: an attempt succeeded.
+    /// Resets the delay to its initial value after a successful attempt.
     public void reset() {
         nextMs = initialMs;
     }

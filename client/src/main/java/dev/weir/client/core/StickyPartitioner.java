@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.core;
 
-/// Where records without a key go: one partition until a batch's worth went there, then another
-/// (KIP-794), so that batches fill.
+/// Chooses partitions for records without a key. It stays on one partition for about one batch of
+/// bytes and then switches to another at random, so that batches fill up (KIP-794).
+///
+/// Not thread-safe.
 public final class StickyPartitioner {
 
     private final int stickyBatchBytes;
@@ -10,18 +12,18 @@ public final class StickyPartitioner {
     private int current = -1;
     private int remainingBytes;
 
-    /// A chooser that has not chosen yet.
+    /// Creates a partitioner.
     ///
-    /// @param stickyBatchBytes bytes after which it moves on
+    /// @param stickyBatchBytes the number of bytes after which it switches partitions
     public StickyPartitioner(int stickyBatchBytes, long seed) {
         this.stickyBatchBytes = stickyBatchBytes;
         this.seed = seed;
     }
 
-    /// The partition for the next record.
+    /// Returns the partition for the next record.
     ///
-    /// @param partitionCount at least 1
-    /// @param recordBytes about its size
+    /// @param partitionCount the number of partitions, at least 1
+    /// @param recordBytes the approximate size of the record
     public int choose(int partitionCount, int recordBytes) {
         if (current < 0 || remainingBytes <= 0 || current >= partitionCount) {
             int next = Math.floorMod(nextRandom(), partitionCount);

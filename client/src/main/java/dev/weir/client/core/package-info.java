@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What producers, readers and members of groups decide: batching, the order of retries, sequences,
-/// windows, credit, backoff, assignments, commits.
+/// The client's protocol logic as deterministic state machines: [ProducerCore] handles retries,
+/// sequence numbers and flow control for batches from a [PartitionAccumulator]; [GroupMemberCore]
+/// handles group membership and offset commits; and [FetchPosition] and [FetchCreditTracker] track
+/// fetching.
 ///
-/// Pure: `(state, event, now)` to effects. No I/O, clock, thread, lock or randomness of its own;
-/// every object belongs to whoever calls it, one caller at a time. The shell is [dev.weir.client];
-/// the simulator is another.
+/// The state machines take an event and the current time, and return effects for the caller (the
+/// shell) to perform. They do no I/O and have no clocks, threads, locks or unseeded randomness, and
+/// they are not thread-safe. [dev.weir.client] is the production shell, and the simulator is
+/// another.
 @NullMarked
 package dev.weir.client.core;
 

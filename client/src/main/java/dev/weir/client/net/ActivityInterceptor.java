@@ -11,7 +11,8 @@ import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 
-/// Gives a caller the [ConnectionActivity] of the connection that its calls use. Thread-safe.
+/// A gRPC client interceptor that exposes the [ConnectionActivity] (the bytes received) of the
+/// connection that the intercepted calls use. Thread-safe.
 public final class ActivityInterceptor implements ClientInterceptor {
 
     private volatile ConnectionActivity activity = ConnectionActivity.of(Attributes.EMPTY);

@@ -3,14 +3,15 @@ package dev.weir.client.net;
 
 import io.grpc.Metadata;
 
-/// The metadata entry by which both sides of a call say which cluster they mean.
+/// The gRPC header that carries the cluster ID, so that clients and nodes can detect a connection
+/// to the wrong cluster.
 ///
-/// In a request: the cluster that the call is for. A node of another one refuses it before anything
-/// of it is read. In an answer, among its headers or, where there are none, its trailers: the
-/// cluster that the node belongs to.
+/// In a request, it identifies the intended cluster, and a node of another cluster rejects the call
+/// before reading any message. In a response, it identifies the node's cluster; it is sent in the
+/// trailers if the response has no headers.
 public final class ClusterIdHeader {
 
-    /// The cluster's id as text.
+    /// The header key. Its value is the cluster ID as text.
     public static final Metadata.Key<String> KEY =
             Metadata.Key.of("weir-cluster-id", Metadata.ASCII_STRING_MARSHALLER);
 

@@ -18,12 +18,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
 
-/// Resolves host names, and falls back to their last known addresses when the name service fails or
-/// is slow (serve-stale, RFC 8767).
+/// Resolves host names, and falls back to their last known addresses when DNS fails or is slow
+/// (serve-stale, RFC 8767).
 ///
-/// Every call asks the name service, so a changed address is picked up. A host that was resolved
-/// before waits at most [#FRESH_WAIT] for the response; a later response serves the next call. Last
-/// known addresses do not expire, because no timeout would outlast every outage.
+/// Every call starts or joins a lookup, so a changed address is picked up. For a host that was
+/// resolved before, a call waits at most [#FRESH_WAIT]; a later response is used by the next call.
+/// Last known addresses do not expire, because no timeout would outlast every outage.
 ///
 /// Thread-safe. Keeps the 1,024 most recently used hosts, with at most one lookup thread each.
 public final class FallbackDnsCache {
@@ -39,7 +39,7 @@ public final class FallbackDnsCache {
     private static final FallbackDnsCache SYSTEM =
             new FallbackDnsCache(host -> List.of(InetAddress.getAllByName(host)), FRESH_WAIT);
 
-    /// A name service.
+    /// The underlying resolver.
     @FunctionalInterface
     public interface NameService {
         /// Returns at least one address. May block.
@@ -52,7 +52,7 @@ public final class FallbackDnsCache {
         /// The result of the last successful lookup.
         private List<InetAddress> addresses = List.of();
 
-        /// Whether [#addresses] may stand in for a failed lookup.
+        /// Whether [#addresses] may be used when a lookup fails.
         private boolean isUsable;
 
         private boolean isFailing;
@@ -80,7 +80,7 @@ public final class FallbackDnsCache {
         this.freshWaitNs = freshWait.toNanos();
     }
 
-    /// Returns the instance that asks the JVM's resolver.
+    /// Returns the shared instance, which uses the JVM's resolver.
     public static FallbackDnsCache system() {
         return SYSTEM;
     }
@@ -90,8 +90,8 @@ public final class FallbackDnsCache {
         return LITERAL.matcher(host).matches();
     }
 
-    /// Returns the host's current addresses, or else its last known ones. If there are none of
-    /// those, blocks for as long as the name service does.
+    /// Returns the host's current addresses, or else its last known ones. If no addresses are
+    /// known, blocks until the lookup completes.
     ///
     /// @throws UnknownHostException if the lookup fails and no addresses are known
     public List<InetAddress> resolve(String host) throws UnknownHostException {
@@ -189,7 +189,8 @@ public final class FallbackDnsCache {
         }
     }
 
-    /// @return whether this is the first failure since the host was last resolved
+    /// Records a failed lookup, and returns whether it is the first since the host was last
+    /// resolved.
     private synchronized boolean recordFailure(Entry entry) {
         boolean isFirstFailure = entry.isUsable && !entry.isFailing;
         entry.isFailing |= isFirstFailure;
@@ -197,7 +198,7 @@ public final class FallbackDnsCache {
         return isFirstFailure;
     }
 
-    /// @return whether the previous lookup had failed
+    /// Records a successful lookup, and returns whether the previous one had failed.
     private synchronized boolean recordSuccess(Entry entry, List<InetAddress> found) {
         if (found.size() == 1 && entry.addresses.size() == 1 && !found.equals(entry.addresses)) {
             // This host has taken over the address, as a pod can. Calls for its previous owner

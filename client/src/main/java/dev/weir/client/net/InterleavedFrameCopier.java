@@ -8,11 +8,11 @@ import io.netty.handler.codec.http2.Http2ConnectionDecoder;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 
-/// Copies small DATA frames out of the read buffer on connections with many streams. gRPC keeps the
-/// frames of a message until it is complete, and each would otherwise keep a whole read buffer
-/// allocated, most of which belongs to other streams.
+/// Copies small HTTP/2 DATA frames out of the socket read buffer to limit memory use on connections
+/// with many streams. gRPC retains the frames of a message until it is complete, and each frame
+/// would otherwise keep a whole read buffer allocated, most of which belongs to other streams.
 ///
-/// **Threading:** the connection's event loop.
+/// Not thread-safe: runs on the connection's event loop.
 final class InterleavedFrameCopier extends Http2FrameListenerDecorator {
 
     private static final int MIN_STREAMS = 8;

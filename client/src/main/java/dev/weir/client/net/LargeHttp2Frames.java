@@ -18,46 +18,49 @@ import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.util.AsciiString;
 
-/// Connections that take larger HTTP/2 frames than the 16 KiB every peer may send unasked: a batch
-/// comes in one frame instead of dozens, each of which costs a header, a promise and a wake.
+/// Configures gRPC connections to accept HTTP/2 frames of up to 512 KiB instead of the default 16
+/// KiB. A batch then arrives in one frame instead of dozens, each of which costs a header, a
+/// promise and a wakeup.
 ///
-/// A frame is handled when all of it is there. What came before waits in the buffers it was read
-/// into; by default Netty would copy it together.
+/// A frame is processed once it has arrived completely. Until then, its parts stay in the buffers
+/// that they were read into, instead of being copied into one buffer as Netty does by default.
 ///
-/// gRPC has no setting for it, so it is announced behind gRPC's own settings, with the first bytes
-/// that arrive. A peer that knows nothing of it goes on with small frames. Reaches into gRPC's
-/// netty internals: try it again at each new version.
+/// gRPC has no option for the frame size, so it is announced in a second SETTINGS frame when the
+/// first bytes arrive. A peer that ignores it keeps sending small frames. This depends on gRPC's
+/// Netty internals and must be retested with each gRPC upgrade.
 ///
-/// What one turn of a server's thread writes to a connection leaves in one system call. HTTP/2
-/// flushes what it grants behind each read, gRPC flushes its answers a task later; each would wake
-/// the peer. A client has little to put together, and pays more for it than it saves.
+/// Servers also consolidate flushes, so that the writes of one event loop iteration need one system
+/// call per connection. Otherwise HTTP/2 would flush window updates after each read and gRPC would
+/// flush responses one task later, and each flush would wake the peer. Clients have few writes to
+/// combine, so for them consolidation costs more than it saves.
 public final class LargeHttp2Frames {
 
-    /// Largest frame that a peer may send here, in bytes: a batch of the usual size and its
-    /// request. A quarter of what a server lets a peer send ahead at most, or the peer would wait
-    /// for it.
+    /// The largest frame that a peer may send, in bytes: enough for a typical batch and its
+    /// request. It must be at most a quarter of the server's flow-control window, or the peer would
+    /// stall.
     public static final int MAX_FRAME_BYTES = 512 << 10;
 
-    /// Less than this is copied to what came before after all: a peer that sends a byte at a time
-    /// must not get a buffer for each.
+    /// Smaller reads are merged into the previous buffer, so that a peer that sends one byte at a
+    /// time cannot retain a buffer for each.
     private static final int MIN_RETAINED_READ_BYTES = 4 << 10;
 
     private static final int INITIAL_READ_BYTES = 4 << 10;
     private static final int MAX_READ_BYTES = 256 << 10;
 
-    /// Reads of one connection before its thread answers and turns to others: as many as a producer
-    /// has batches on their way to a partition, and one.
+    /// The maximum number of consecutive reads on one connection before the event loop responds and
+    /// serves other connections. It is a producer's in-flight limit per partition, plus one.
     private static final int MAX_READS = 6;
 
-    /// By default Netty hands the socket one frame of this size at a time.
+    /// The high water mark of the write buffer. With Netty's default, the socket would get only one
+    /// large frame at a time.
     private static final int MAX_WRITE_BYTES = 1 << 20;
 
-    /// Flushes that may wait for the end of a turn.
+    /// The maximum number of flushes that are deferred to the end of an event loop iteration.
     private static final int MAX_CONSOLIDATED_FLUSHES = 256;
 
     private LargeHttp2Frames() {}
 
-    /// The same credentials, for servers whose connections take wide frames.
+    /// Wraps server credentials so that the server's connections accept large frames.
     public static ServerCredentials wrap(ServerCredentials credentials) {
         var delegate = InternalNettyServerCredentials.toNegotiator(credentials);
         InternalProtocolNegotiator.ServerFactory factory =
@@ -65,22 +68,23 @@ public final class LargeHttp2Frames {
         return InternalNettyServerCredentials.create(factory);
     }
 
-    /// The same credentials, for channels whose connections take wide frames.
+    /// Wraps channel credentials so that the channel's connections accept large frames.
     public static ChannelCredentials wrap(ChannelCredentials credentials) {
         var delegate = InternalNettyChannelCredentials.toNegotiator(credentials);
         return InternalNettyChannelCredentials.create(new ClientNegotiatorFactory(delegate));
     }
 
-    /// Reads that hold several such frames where there is much to read. What came while the bytes
-    /// before it were worked on is read too, and answered with them, in one write that wakes the
-    /// peer once; Netty would turn to other connections after each read.
+    /// Returns a receive buffer allocator for large frames. It also reads data that arrived while
+    /// the previous read was being processed, so that all responses go out in one write and wake
+    /// the peer once. By default, Netty would move on to other connections after each read.
     public static RecvByteBufAllocator receiveAllocator() {
         return new AdaptiveRecvByteBufAllocator(64, INITIAL_READ_BYTES, MAX_READ_BYTES)
                 .respectMaybeMoreData(false)
                 .maxMessagesPerRead(MAX_READS);
     }
 
-    /// Lets several such frames lie ready for the socket, which takes them in one system call.
+    /// Returns write buffer limits that let several large frames queue up and be written in one
+    /// system call.
     public static WriteBufferWaterMark writeWaterMark() {
         return new WriteBufferWaterMark(MAX_WRITE_BYTES / 2, MAX_WRITE_BYTES);
     }
@@ -99,7 +103,7 @@ public final class LargeHttp2Frames {
         }
     }
 
-    /// Lets another negotiator do its work, and announces afterwards.
+    /// Wraps a protocol negotiator to install this class's handlers on each new connection.
     private record LargeFrameNegotiator(
             InternalProtocolNegotiator.ProtocolNegotiator delegate, boolean isServer)
             implements InternalProtocolNegotiator.ProtocolNegotiator {
@@ -120,7 +124,7 @@ public final class LargeHttp2Frames {
         }
     }
 
-    /// Gives its place to the negotiator's handler.
+    /// Installs the handlers and then replaces itself with the wrapped negotiator's handler.
     private static final class PipelineInstaller extends ChannelInboundHandlerAdapter {
 
         private final ChannelHandler negotiation;
@@ -150,24 +154,25 @@ public final class LargeHttp2Frames {
         }
     }
 
-    /// One flush at the end of a turn for all that the turn asks for.
+    /// Combines the flushes of one event loop iteration into one.
     private static final class FlushConsolidator extends FlushConsolidationHandler {
 
         FlushConsolidator() {
             super(MAX_CONSOLIDATED_FLUSHES, true);
         }
 
-        /// Netty would flush at once when the connection is full. That is in the middle of a write:
-        /// HTTP/2 writes a frame in parts, finds room again between two of them, and puts other
-        /// frames there. What is full writes no more data, so waiting for the turn's end costs
-        /// little memory.
+        /// Does not flush, although Netty would when the connection becomes unwritable. That
+        /// happens in the middle of a write: HTTP/2 writes a frame in parts, would find the channel
+        /// writable again between two parts, and would insert other frames there. An unwritable
+        /// connection writes no more data, so deferring the flush costs little memory.
         @Override
         public void channelWritabilityChanged(ChannelHandlerContext ctx) {
             ctx.fireChannelWritabilityChanged();
         }
     }
 
-    /// Announces once the connection has said its own settings: then its first bytes arrive.
+    /// Sends the larger maximum frame size on the first read, by which time gRPC has sent its own
+    /// settings.
     private static final class SettingsAnnouncer extends ChannelInboundHandlerAdapter {
 
         private final GrpcHttp2ConnectionHandler connection;
@@ -182,7 +187,7 @@ public final class LargeHttp2Frames {
             if (http2Context != null) {
                 ctx.pipeline().remove(this);
                 var settings = new Http2Settings().maxFrameSize(MAX_FRAME_BYTES);
-                // A write that fails ends the connection, which its users see.
+                // A failed write closes the connection, which fails its calls.
                 var unused =
                         connection
                                 .encoder()

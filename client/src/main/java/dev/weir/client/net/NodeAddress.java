@@ -8,13 +8,13 @@ import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.regex.Pattern;
 
-/// Where a node listens, as people write it: `HOST:PORT`, an IPv6 host in brackets.
+/// A node's address in the form `HOST:PORT`, with an IPv6 host in brackets.
 ///
-/// A host is whatever the system resolves. URLs are narrower: in them a host has no underscore,
-/// though compose files and machines' own names do.
+/// The host may be any name that the system can resolve. This includes names with underscores,
+/// which URIs do not allow but Docker Compose files and machine names use.
 ///
-/// @param host name or address, without brackets
-/// @param port up to 65535
+/// @param host a host name or IP address, without brackets
+/// @param port the port, at most 65535
 public record NodeAddress(String host, int port) {
 
     private static final Pattern PATTERN =
@@ -23,9 +23,10 @@ public record NodeAddress(String host, int port) {
 
     private static final int MAX_PORT = 65_535;
 
-    /// Reads an address.
+    /// Parses `HOST:PORT` or `[IPV6]:PORT`.
     ///
-    /// @throws IllegalArgumentException it is none; the message begins with the text
+    /// @throws IllegalArgumentException if the text is not such an address; the message starts with
+    ///   the quoted text
     public static NodeAddress parse(String text) {
         var matcher = PATTERN.matcher(text);
         if (!matcher.matches() || Integer.parseInt(matcher.group(3)) > MAX_PORT) {
@@ -35,19 +36,20 @@ public record NodeAddress(String host, int port) {
         return new NodeAddress(host, Integer.parseInt(matcher.group(3)));
     }
 
-    /// Begins a channel that looks the host up again whenever a connection ends or fails, so that a
-    /// node which comes back at another IP address is found.
+    /// Returns a builder for a channel that resolves the host again whenever a connection closes or
+    /// fails, so that it finds a node that restarts with a different IP address.
     public NettyChannelBuilder channelBuilder(ChannelCredentials credentials) {
         NodeNameResolverProvider.register();
         try {
             var target = new URI(NodeNameResolverProvider.SCHEME, "", "/" + this, null);
             return NettyChannelBuilder.forTarget(target.toString(), credentials);
         } catch (URISyntaxException e) {
-            throw new IllegalArgumentException("'" + this + "' cannot be connected to", e);
+            throw new IllegalArgumentException(
+                    "'" + this + "' is not a valid connection target", e);
         }
     }
 
-    /// As [#parse] reads it.
+    /// Returns the address in the format that [#parse] accepts.
     @Override
     public String toString() {
         return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;

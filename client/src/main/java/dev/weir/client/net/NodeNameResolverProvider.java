@@ -22,12 +22,15 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.regex.Pattern;
 
-/// Finds the IP addresses of nodes. gRPC's own way refuses hosts that no URL can have.
+/// Provides the gRPC name resolver for node addresses, which is backed by [FallbackDnsCache].
+/// gRPC's default resolver rejects host names that are not valid in a URI, such as those with
+/// underscores.
 final class NodeNameResolverProvider extends NameResolverProvider {
 
     static final String SCHEME = "weir";
 
-    /// Below that of gRPC's own, whose scheme must stay the default of programs around the client.
+    /// Lower than the priority of gRPC's DNS resolver, which must remain the default for the
+    /// application's own channels.
     private static final int PRIORITY = 1;
 
     private static final Pattern URL_SAFE_HOST = Pattern.compile("[0-9A-Za-z.:-]+");
@@ -38,7 +41,7 @@ final class NodeNameResolverProvider extends NameResolverProvider {
 
     private NodeNameResolverProvider() {}
 
-    /// Lets gRPC know of the scheme; the class's initialiser has done it.
+    /// Ensures that the scheme is registered, by triggering the static initializer.
     static void register() {}
 
     @Override
@@ -63,7 +66,7 @@ final class NodeNameResolverProvider extends NameResolverProvider {
                 : null;
     }
 
-    /// Looks one host up. Methods are called in the channel's synchronization context.
+    /// Resolves one host. Methods are called in the channel's synchronization context.
     private static final class Resolver extends NameResolver {
 
         private final NodeAddress address;
@@ -78,15 +81,15 @@ final class NodeNameResolverProvider extends NameResolverProvider {
             this.context = args.getSynchronizationContext();
             this.proxies = args.getProxyDetector();
             var offload = args.getOffloadExecutor();
-            // What needs no question to anybody is answered at once.
+            // An IP address needs no DNS query, so it is resolved on the calling thread.
             this.lookups =
                     offload == null || FallbackDnsCache.isLiteral(address.host())
                             ? Runnable::run
                             : offload;
         }
 
-        /// What servers are told as the name that they were called by; a zone means something here
-        /// only.
+        /// Returns the authority that is sent to servers. An IPv6 zone is omitted, because it has
+        /// only local meaning.
         @Override
         public String getServiceAuthority() {
             var host = address.host().replaceFirst("%.*", "");
@@ -148,7 +151,8 @@ final class NodeNameResolverProvider extends NameResolverProvider {
             }
         }
 
-        /// Proxies are chosen by URL.
+        /// Returns the proxy for the address, or `null`. Proxies are selected by URI, so a host
+        /// that is not valid in a URI has none.
         private @Nullable SocketAddress proxy() throws IOException {
             return URL_SAFE_HOST.matcher(address.host()).matches()
                     ? proxies.proxyFor(

@@ -17,28 +17,29 @@ import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.io.InputStream;
 
-/// Reads messages with one copy of their `bytes` fields: from the network's buffers into an array
-/// that the message then shares. The stock marshaller copies twice.
+/// A gRPC marshaller that parses protobuf messages with a single copy: from the network buffers
+/// into an array that the message's `bytes` fields share. The generated marshaller copies twice.
 ///
-/// The bytes on the wire are the same; what comes without a length it leaves to the stock one.
+/// The wire format is unchanged. Streams of unknown length are delegated to the generated
+/// marshaller.
 ///
-/// @param <M> the message
+/// @param <M> the message type
 public final class SingleCopyMarshaller<M extends MessageLite> implements Marshaller<M> {
 
     private final Marshaller<M> delegate;
     private final Parser<M> parser;
 
-    /// @param delegate the generated one
+    /// @param delegate the generated marshaller
     public SingleCopyMarshaller(Marshaller<M> delegate, Parser<M> parser) {
         this.delegate = delegate;
         this.parser = parser;
     }
 
-    /// A method of a service as its callers use it, whose answers are read so.
+    /// Returns a copy of a method descriptor whose responses are parsed with this marshaller.
     ///
-    /// @param <Q> the request
-    /// @param <A> the answer
-    /// @param method the generated one
+    /// @param <Q> the request type
+    /// @param <A> the response type
+    /// @param method the generated descriptor
     public static <Q, A extends MessageLite> MethodDescriptor<Q, A> forResponses(
             MethodDescriptor<Q, A> method, Parser<A> parser) {
         return method.toBuilder(
@@ -61,7 +62,7 @@ public final class SingleCopyMarshaller<M extends MessageLite> implements Marsha
             }
             var bytes = new byte[size];
             if (stream.readNBytes(bytes, 0, size) != size) {
-                throw invalid("the message ended early", null);
+                throw invalid("the message is truncated", null);
             }
             return parse(bytes);
         } catch (InvalidProtocolBufferException e) {
@@ -71,7 +72,8 @@ public final class SingleCopyMarshaller<M extends MessageLite> implements Marsha
         }
     }
 
-    /// Parses a message whose `bytes` fields are slices of the array, which the caller gives up.
+    /// Parses a message whose `bytes` fields are slices of the array. The caller must not modify
+    /// the array afterwards.
     public M parse(byte[] bytes) throws InvalidProtocolBufferException {
         var input = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
         input.enableAliasing(true);

@@ -3,9 +3,9 @@ package dev.weir.client.net;
 
 import java.util.function.Supplier;
 
-/// Tells a periodic liveness check whether message data has arrived on a connection, including
-/// parts of a message that is not complete yet. A few pings or window updates do not count: they
-/// show that the peer's transport runs, but not that the stream does.
+/// Detects whether message data, including part of an incomplete message, has arrived on a
+/// connection between two periodic liveness checks. A few pings or window updates do not count:
+/// they show that the peer's transport is running, but not that the stream is making progress.
 ///
 /// Not thread-safe.
 public final class TransferProgress {
@@ -13,7 +13,8 @@ public final class TransferProgress {
     private final Supplier<ConnectionActivity> connection;
     private long countedBytes;
 
-    /// @param connection returns the connection, which a client knows only after its first response
+    /// @param connection supplies the connection's activity, which a client has only after its
+    ///   first response
     public TransferProgress(Supplier<ConnectionActivity> connection) {
         this.connection = connection;
     }

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What all our connections have in common, clients' and nodes'. Owns no state; it must not know
-/// what the calls on them are.
+/// gRPC and Netty transport code that clients and nodes share: address parsing and DNS resolution
+/// ([NodeAddress], [FallbackDnsCache]), HTTP/2 tuning for large messages ([LargeHttp2Frames]), and
+/// connection liveness ([ConnectionActivity]).
+///
+/// This package must not depend on specific RPCs.
 @NullMarked
 package dev.weir.client.net;
 

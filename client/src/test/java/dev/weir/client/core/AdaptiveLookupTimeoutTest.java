@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.stream.LongStream;
 
+/// Tests how [AdaptiveLookupTimeout] adapts to timeouts and response times.
 class AdaptiveLookupTimeoutTest {
 
     private final AdaptiveLookupTimeout timeout = new AdaptiveLookupTimeout();

@@ -22,7 +22,8 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/// Each rule of a member on its own.
+/// Tests the [GroupMemberCore] state machine one behavior at a time, by supplying events and
+/// checking its effects.
 class GroupMemberCoreTest {
 
     private static final long SECOND_NS = 1_000_000_000L;
@@ -41,7 +42,7 @@ class GroupMemberCoreTest {
         assertThat(effects).containsExactly(new OpenStream<>(1, ""));
         join(1, A);
         breakStream();
-        assertThat(opened()).as("not at the very moment").hasSize(1);
+        assertThat(opened()).as("the member backs off before reconnecting").hasSize(1);
 
         advanceMs(30);
 
@@ -209,7 +210,7 @@ class GroupMemberCoreTest {
         commit(6, "new");
         breakStream();
         advanceMs(30);
-        assertThat(commits()).as("nothing before the member is known again").hasSize(1);
+        assertThat(commits()).as("no commit is sent before the member has rejoined").hasSize(1);
 
         join(1, A, B);
 
@@ -234,7 +235,7 @@ class GroupMemberCoreTest {
     @Test
     void rejectionFailsOnlyAffectedCommits() {
         joined(A, B);
-        commit(1, "on its way");
+        commit(1, "in flight");
         commit(2, "a");
         collect(member.commit(Map.of(B, 7L), "b", nowNs));
         respond(new CommitOutcome.Stored());

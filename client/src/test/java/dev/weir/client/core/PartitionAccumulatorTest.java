@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
+/// Tests batching, linger, buffer sizing and expiry in [PartitionAccumulator].
 class PartitionAccumulatorTest {
 
     private static final int BATCH_BYTES = 64 * 1024;

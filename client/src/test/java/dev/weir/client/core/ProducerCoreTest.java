@@ -20,7 +20,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// Each rule on its own; the simulation holds them together.
+/// Tests the [ProducerCore] state machine one behavior at a time. `ProducerSimulationTest` tests
+/// the behaviors in combination.
 class ProducerCoreTest {
 
     private static final TopicPartition P = new TopicPartition("t", 0);
@@ -74,7 +75,7 @@ class ProducerCoreTest {
         var sends = sends();
         respond(sends.get(1), accepted(1));
         respond(sends.get(4), accepted(4));
-        assertThat(core.hasCapacity(P)).as("the first is still out").isFalse();
+        assertThat(core.hasCapacity(P)).as("the first batch is still in flight").isFalse();
 
         respond(sends.get(0), accepted(0));
 
@@ -89,7 +90,7 @@ class ProducerCoreTest {
         var sends = sends();
         respond(sends.get(0), new ProduceAttemptResult.Retry(false, false, 0, CAUSE));
         advanceSeconds(1);
-        assertThat(sends()).as("the second is still on its way").isEmpty();
+        assertThat(sends()).as("the second batch is still in flight").isEmpty();
         assertThat(core.hasCapacity(P)).isFalse();
 
         respond(sends.get(1), new ProduceAttemptResult.OutOfSequence(CAUSE));
@@ -106,7 +107,7 @@ class ProducerCoreTest {
         sends();
         collect(core.onStreamEnded(streamId, CAUSE, nowNs));
         assertThat(lookups()).hasSize(1);
-        assertThat(opened()).as("not at once").isEmpty();
+        assertThat(opened()).as("the producer backs off before reconnecting").isEmpty();
 
         advanceSeconds(1);
         collect(core.onStreamOpened(opened().getFirst().streamId(), CREDIT_BYTES, nowNs));
@@ -166,7 +167,8 @@ class ProducerCoreTest {
                                         .isEqualTo(new BatchFailure.OutcomeUnknown(CAUSE)));
     }
 
-    /// It may lie with a replica that leads later: the simulator saw it stored twice.
+    /// The batch may be on a replica that later becomes the leader. The simulator found a case in
+    /// which it was stored twice.
     @Test
     void doesNotResendPossiblyStoredBatchAfterSequenceGap() {
         open();
@@ -197,7 +199,7 @@ class ProducerCoreTest {
         var sends = sends();
         respond(sends.get(0), new ProduceAttemptResult.Rejected(CAUSE));
         assertThat(failed()).hasSize(1);
-        assertThat(identities()).as("the second is on its way").isEmpty();
+        assertThat(identities()).as("the second batch is still in flight").isEmpty();
 
         respond(sends.get(1), new ProduceAttemptResult.OutOfSequence(CAUSE));
 
@@ -339,7 +341,8 @@ class ProducerCoreTest {
         assertThat(sequences(sends())).as("it was stored, so there is no gap").containsExactly(2);
     }
 
-    /// Who waits for a minute wants to hear of the full disk before it is over.
+    /// An application that is waiting for delivery can learn the cause, such as a full disk, before
+    /// the delivery timeout.
     @Test
     void lastFailureIsKeptUntilSuccess() {
         open();
@@ -430,7 +433,8 @@ class ProducerCoreTest {
         assertThat(lookups()).isEmpty();
     }
 
-    /// Identity, stream, and one record stored: the next sequence is 1.
+    /// Assigns a producer ID, opens a stream and delivers one record, so that the next sequence
+    /// number is 1.
     private void open() {
         collect(core.onIdentity(new ProducerIdAndEpoch(9, (short) 0), nowNs));
         submit(batch(1));
@@ -508,7 +512,7 @@ class ProducerCoreTest {
         return drainEffects(ProducerEffect.CloseStream.class);
     }
 
-    /// The effects of a kind since they were last asked for.
+    /// Removes and returns the collected effects of the given type.
     @SuppressWarnings("unchecked")
     private <E extends ProducerEffect<?>> List<E> drainEffects(Class<?> kind) {
         var found = (List<E>) effects.stream().filter(kind::isInstance).toList();

@@ -17,6 +17,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
+/// Tests that [FallbackDnsCache] returns the last known addresses while a fake name service fails
+/// or hangs.
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class FallbackDnsCacheTest {
 
@@ -24,7 +26,8 @@ class FallbackDnsCacheTest {
     private final AtomicInteger lookups = new AtomicInteger();
     private volatile CompletableFuture<Void> responsive = CompletableFuture.completedFuture(null);
 
-    /// Waits for every response, so that results do not depend on the speed of the machine.
+    /// A cache that waits for every lookup, so that results do not depend on the speed of the
+    /// machine.
     private final FallbackDnsCache cache =
             new FallbackDnsCache(this::lookUp, Duration.ofMinutes(1));
 

@@ -39,8 +39,8 @@ import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 
-/// A real server that sends back what it gets, and between it and its client a relay that sees the
-/// frames and hands them on in pieces.
+/// Tests [LargeHttp2Frames] with a real gRPC echo server. A relay between the client and the server
+/// records the frame sizes and forwards the bytes in fragments.
 @Timeout(60)
 class LargeHttp2FramesTest {
 
@@ -52,7 +52,7 @@ class LargeHttp2FramesTest {
                     .setResponseMarshaller(new ByteArrayMarshaller())
                     .build();
 
-    /// Of an HTTP/2 frame: three bytes of length, type, flags, four bytes of stream.
+    /// The size of an HTTP/2 frame header: length (3 bytes), type, flags and stream ID (4 bytes).
     private static final int HEADER_BYTES = 9;
 
     private static final WriteBufferWaterMark FEW_BYTES = new WriteBufferWaterMark(500, 1000);
@@ -61,7 +61,7 @@ class LargeHttp2FramesTest {
 
     private final Random random = new Random(7);
 
-    /// Without those that are empty, which end a call.
+    /// The sizes of the client's DATA frames, excluding the empty frames that end a call.
     private final Queue<Integer> dataFrameBytes = new ConcurrentLinkedQueue<>();
 
     private Server server;
@@ -85,7 +85,8 @@ class LargeHttp2FramesTest {
                                                         }))
                                         .build())
                         .flowControlWindow(4 << 20)
-                        // Small, for connections that fill and drain between a frame's parts.
+                        // A low watermark makes the connection's writability change between the
+                        // parts of a frame.
                         .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, FEW_BYTES)
                         .build()
                         .start();
@@ -111,7 +112,7 @@ class LargeHttp2FramesTest {
 
     @Test
     void typicalBatchFitsInOneFrame() {
-        // Given a server that has announced what it takes
+        // Given a server that has announced its maximum frame size
         echo(new byte[1]);
         dataFrameBytes.clear();
 
@@ -122,7 +123,7 @@ class LargeHttp2FramesTest {
 
     @Test
     void reassemblesFragmentedMessages() {
-        // Given messages of many sizes, several on their way at once
+        // Given messages of many sizes, with several in flight at once
         var sent = new ArrayList<byte[]>();
         for (int i = 0; i < 200; i++) {
             var message = new byte[random.nextInt(1 << random.nextInt(1, 21))];
@@ -169,7 +170,7 @@ class LargeHttp2FramesTest {
                 writeFragmented(from.readNBytes(bytes), node.getOutputStream(), pieces);
             }
         } catch (IOException _) {
-            // One of them closed the connection.
+            // The client or the server closed the connection.
         }
     }
 
@@ -183,11 +184,11 @@ class LargeHttp2FramesTest {
                 writeFragmented(Arrays.copyOf(buffer, n), to.getOutputStream(), pieces);
             }
         } catch (IOException _) {
-            // One of them closed the connection.
+            // The client or the server closed the connection.
         }
     }
 
-    /// Mostly large ones, and now and then some of few bytes.
+    /// Writes the bytes in fragments of random size, from one byte to 128 KiB.
     private static void writeFragmented(byte[] bytes, OutputStream to, Random pieces)
             throws IOException {
         for (int at = 0; at < bytes.length; ) {

@@ -19,6 +19,7 @@ import java.io.ByteArrayInputStream;
 import java.util.Arrays;
 import java.util.Random;
 
+/// Tests that [SingleCopyMarshaller] parses valid messages and rejects truncated ones.
 class SingleCopyMarshallerTest {
 
     private final SingleCopyMarshaller<FetchResponse> marshaller =
@@ -62,7 +63,7 @@ class SingleCopyMarshallerTest {
                                         .isEqualTo(Status.Code.INTERNAL));
     }
 
-    /// As the network's streams are.
+    /// A stream that reports its length, as gRPC's network streams do.
     private static final class KnownLengthStream extends ByteArrayInputStream
             implements KnownLength {
 
