@@ -10,7 +10,7 @@
 
   <artifactId>broker-services</artifactId>
 
-  <description>What a node can do, one room a capability, whatever a client speaks.</description>
+  <description>The broker's protocol-independent services, such as produce, fetch, consumer groups and administration.</description>
 
   <dependencies>
     <dependency>

@@ -10,11 +10,12 @@
 
   <artifactId>kafka-protocol</artifactId>
 
-  <description>Kafka's requests and answers as values: no socket, and nothing of Weir.</description>
+  <description>Encodes and decodes Kafka's requests and responses, without I/O or dependencies on other Weir modules.</description>
 
   <dependencies>
     <dependency>
-      <!-- Only its generated message classes, and what they stand on, go into this module's jar: a fifth of it. -->
+      <!-- Only Kafka's generated message classes and their dependencies, about a fifth of the library, go into this
+           module's jar. -->
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-clients</artifactId>
       <scope>provided</scope>

@@ -7,14 +7,16 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/// The requests that Weir knows, and in which versions it takes them. Old versions are taken as far
-/// down as Kafka's own classes read them: clients live long.
+/// The Kafka request types that Weir supports, with their version ranges. Each range starts at the
+/// oldest version that Kafka's message classes can read, because old clients stay in use for years.
 ///
-/// A newer version of `kafka-clients` may read more than a handler answers, so each highest version
-/// is a decision. The columns: number, lowest and highest version, both inclusive, and the first
-/// one with tagged fields.
+/// The maximum versions are set explicitly, because a newer `kafka-clients` may parse versions that
+/// the handlers do not implement. The arguments are the API key, the minimum and maximum version
+/// (both inclusive), and the first flexible version (with tagged fields, KIP-482), or -1 if there
+/// is none.
 public enum KafkaApi {
-    /// From version 12 on it would add partitions to a transaction.
+    /// Version 12 and later are not supported, because they implicitly add partitions to a
+    /// transaction.
     PRODUCE(0, 3, 11, 9),
     FETCH(1, 4, 18, 12),
     LIST_OFFSETS(2, 1, 11, 6),
@@ -28,8 +30,8 @@ public enum KafkaApi {
     SYNC_GROUP(14, 0, 5, 4),
     DESCRIBE_GROUPS(15, 0, 6, 5),
     LIST_GROUPS(16, 0, 5, 3),
-    /// Version 5 lets a client refuse a node by its id, which one address for all nodes cannot
-    /// promise.
+    /// Version 5 is not supported. It lets a client check the node's ID, which is not predictable
+    /// when all nodes share one address.
     API_VERSIONS(18, 0, 4, 3),
     CREATE_TOPICS(19, 2, 7, 5),
     DELETE_TOPICS(20, 1, 6, 4),
@@ -76,38 +78,38 @@ public enum KafkaApi {
         this.firstFlexibleVersion = firstFlexibleVersion;
     }
 
-    /// The request with this number, if Weir knows it.
+    /// Returns the request type with the given API key, or empty if it is not supported.
     public static Optional<KafkaApi> find(int key) {
         return Optional.ofNullable(BY_KEY.get(key));
     }
 
-    /// The number that requests name.
+    /// Returns the API key.
     public short key() {
         return (short) key;
     }
 
-    /// Lowest version that is taken, inclusive.
+    /// Returns the lowest supported version, inclusive.
     public short minVersion() {
         return (short) minVersion;
     }
 
-    /// Highest version that is taken, inclusive.
+    /// Returns the highest supported version, inclusive.
     public short maxVersion() {
         return (short) maxVersion;
     }
 
-    /// Whether a request of this version can be answered.
+    /// Returns whether a request version is supported.
     public boolean supportsVersion(int version) {
         return version >= minVersion && version <= maxVersion;
     }
 
-    /// Version of the header of a request.
+    /// Returns the request header version for a request version.
     public short requestHeaderVersion(int version) {
         return (short) (isFlexible(version) ? 2 : 1);
     }
 
-    /// Version of the header of an answer. Whoever asks for the versions does not know yet which
-    /// one to expect.
+    /// Returns the response header version for a request version. It is always 0 for ApiVersions,
+    /// because the client does not yet know which versions the broker supports.
     public short responseHeaderVersion(int version) {
         return (short) (isFlexible(version) && this != API_VERSIONS ? 1 : 0);
     }

@@ -12,18 +12,19 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/// Requests and answers as bytes. Stateless.
+/// Encodes Kafka requests and responses as length-prefixed frames, and decodes responses.
+/// Stateless.
 ///
-/// What is written comes as buffers to be sent in their order, each released by who sends it. What
-/// the message lent must stay as it is until then.
+/// A frame is returned as a list of buffers, which the caller must send in order and release. They
+/// may reference the message's own buffers, which must not be modified until then.
 public final class KafkaFrameCodec {
 
     private KafkaFrameCodec() {}
 
-    /// Writes an answer.
+    /// Encodes a response.
     ///
-    /// @param version of the request
-    /// @param correlationId the request's
+    /// @param version the version of the request
+    /// @param correlationId the correlation ID of the request
     public static List<ByteBuf> encodeResponse(
             ByteBufAllocator allocator,
             KafkaApi api,
@@ -38,9 +39,9 @@ public final class KafkaFrameCodec {
                 version);
     }
 
-    /// Writes a request.
+    /// Encodes a request.
     ///
-    /// @param clientId as the node that is asked will name the client
+    /// @param clientId the client ID for the request header
     public static List<ByteBuf> encodeRequest(
             ByteBufAllocator allocator,
             KafkaApi api,
@@ -58,11 +59,11 @@ public final class KafkaFrameCodec {
                 allocator, header, api.requestHeaderVersion(version), body, version);
     }
 
-    /// Reads an answer, without its length.
+    /// Decodes a response frame without its length prefix.
     ///
-    /// @param version of the request
-    /// @param body filled
-    /// @throws RuntimeException if the bytes are no such answer
+    /// @param version the version of the request
+    /// @param body the empty message to read into
+    /// @throws RuntimeException if the bytes are not a valid response of this type and version
     public static void decodeResponse(
             ByteBuffer bytes, KafkaApi api, short version, ApiMessage body) {
         var accessor = new ByteBufferAccessor(bytes);

@@ -15,13 +15,13 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A message as the bytes that leave: its length, header and body. Long runs of bytes, which are
-/// records, are not copied; they stay where they are until they are sent.
+/// Serializes a Kafka message into a frame: length prefix, header and body. Large byte buffers,
+/// which hold record batches, are referenced instead of copied.
 ///
-/// **Threading:** one thread.
+/// Not thread-safe.
 final class KafkaFrameWriter implements Writable {
 
-    /// Up to this size bytes are copied: a part of its own costs more.
+    /// Buffers up to this size are copied, which is cheaper than sending them as a separate part.
     private static final int MAX_COPIED_BYTES = 8 << 10;
 
     private final ByteBuf buffer;
@@ -32,7 +32,7 @@ final class KafkaFrameWriter implements Writable {
         this.buffer = buffer;
     }
 
-    /// Writes a message.
+    /// Serializes a message and returns the parts of its frame in order.
     static List<ByteBuf> write(
             ByteBufAllocator allocator,
             ApiMessage header,
@@ -43,7 +43,8 @@ final class KafkaFrameWriter implements Writable {
         var size = new MessageSizeAccumulator();
         header.addSize(size, cache, headerVersion);
         body.addSize(size, cache, version);
-        // What is copied after all needs room too; the buffer grows then.
+        // This size excludes small record buffers that are copied anyway; the buffer grows for
+        // them.
         var frame = new KafkaFrameWriter(allocator.ioBuffer(4 + size.sizeExcludingZeroCopy()));
         try {
             frame.buffer.writeInt(size.totalSize());

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Kafka's protocol as values: which requests there are and in which versions, and frames as bytes.
+/// The wire format of Kafka's protocol. [KafkaApi] lists the supported requests and versions, and
+/// [KafkaFrameCodec] encodes and decodes frames.
 ///
-/// The message classes themselves are Kafka's own, generated ones
-/// (`org.apache.kafka.common.message`). They are no public API of Kafka's: only this module and the
-/// door that speaks the protocol may name them. The package knows no socket and no module of this
-/// project.
+/// The message classes are Kafka's own generated classes (`org.apache.kafka.common.message`). They
+/// are not a public Kafka API, so only this module and the Kafka protocol adapter may reference
+/// them. This package opens no sockets and depends on no other Weir module.
 @NullMarked
 package dev.weir.kafka;
 

@@ -7,6 +7,8 @@ import org.apache.kafka.common.message.ApiMessageType;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
+/// Checks the version ranges and header versions of each [KafkaApi] against Kafka's message
+/// definitions.
 class KafkaApiTest {
 
     @ParameterizedTest

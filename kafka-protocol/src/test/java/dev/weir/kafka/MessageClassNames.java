@@ -5,11 +5,13 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/// Names of Kafka's message classes.
+/// Derives the names of Kafka's generated message classes.
 final class MessageClassNames {
 
     private MessageClassNames() {}
 
+    /// Returns the fully qualified name of the request or response class of `api`.
+    ///
     /// @param suffix `Request` or `Response`
     static String of(KafkaApi api, String suffix) {
         return "org.apache.kafka.common.message."

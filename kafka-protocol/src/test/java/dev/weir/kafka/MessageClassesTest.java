@@ -18,7 +18,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.concurrent.Callable;
 
-/// The jar has a small part of Kafka's classes: what is served must work with those alone.
+/// Checks that every supported message can be serialized with the small subset of Kafka's classes
+/// that this module's jar contains. The check runs in a class loader without `kafka-clients`.
 class MessageClassesTest {
 
     @Test
@@ -46,14 +47,14 @@ class MessageClassesTest {
         return urls.toArray(URL[]::new);
     }
 
-    /// Writes and reads an empty request and answer of every kind in every version.
+    /// Writes and reads back an empty request and response for every supported API and version.
     static final class RoundTrip implements Callable<Integer> {
 
         private int count;
 
         @Override
         public Integer call() throws ReflectiveOperationException {
-            // Answers name errors by this list, which names an exception for each.
+            // Responses use `Errors`, which needs an exception class for each error code.
             for (var error : Errors.values()) {
                 count += error.message().length() > 0 ? 1 : 0;
             }

@@ -7,13 +7,13 @@ import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.routing.LeaderOffsetFetcher;
 import dev.weir.broker.security.AccessControl;
 
-/// All that an administrator can change, for any door.
+/// Bundles the administrative services that the protocol adapters share.
 ///
-/// @param topics makes, changes and deletes topics
-/// @param configs shows and changes configurations
-/// @param cluster who votes, who leads, who is gone
+/// @param topics creates, alters and deletes topics
+/// @param configs describes and alters configurations
+/// @param cluster changes quorum voters, elects leaders and unregisters brokers
 /// @param records deletes records
-/// @param salvage brings back partitions whose replicas have lost files
+/// @param salvage recovers partitions whose replicas have lost files
 public record AdminServices(
         TopicAdminService topics,
         ConfigAdminService configs,
@@ -21,9 +21,11 @@ public record AdminServices(
         DeleteRecordsService records,
         SalvageService salvage) {
 
-    /// @param appliedOffset how far this node's replicas follow the image
-    /// @param configs what counts on this node
-    /// @param leaderOffsets asks partitions' leaders
+    /// Creates the services.
+    ///
+    /// @param appliedOffset the metadata offset that this node's replicas have applied
+    /// @param configs resolves the effective configuration on this node
+    /// @param leaderOffsets fetches offsets from partition leaders
     public static AdminServices of(
             MetadataSource metadata,
             AppliedOffsetTracker appliedOffset,

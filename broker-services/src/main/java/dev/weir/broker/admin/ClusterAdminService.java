@@ -24,15 +24,17 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/// Who votes, who leads, who is gone. Stateless.
+/// Handles cluster-level admin requests: adding and removing quorum voters, unregistering brokers,
+/// and electing partition leaders. Stateless.
 ///
-/// All calls fail, or throw, an [ApiException] when the change is refused.
+/// A rejected request throws, or fails its stage with, an [ApiException].
 public final class ClusterAdminService {
 
     private static final int MAX_HOST_LENGTH = 253;
     private static final int MAX_PORT = 65_535;
 
-    /// One batch takes thousands of elections; this many batches are all there can be.
+    /// A safety limit. Each round commits one metadata batch with thousands of elections, so no
+    /// cluster needs more rounds.
     private static final int MAX_ELECTION_ROUNDS = 100;
 
     private final MetadataSource metadata;
@@ -45,24 +47,30 @@ public final class ClusterAdminService {
         this.submitter = submitter;
     }
 
-    /// Lets a node vote in the metadata quorum.
+    /// Adds a node as a voter of the metadata quorum.
     ///
-    /// @param directoryId of the node's metadata
-    /// @param host where the quorum reaches it
+    /// @param directoryId the ID of the node's metadata directory
+    /// @param host the host at which the other voters reach the node
     public CompletionStage<CommittedChange<VotersUpdated>> addVoter(
             int nodeId, UUID directoryId, String host, int port, RequestContext caller) {
         access.requireCluster(caller, Operation.ALTER);
         if (host.isBlank() || host.length() > MAX_HOST_LENGTH) {
-            throw new ApiException(ApiError.badField("host", "must name a host"));
+            throw new ApiException(
+                    ApiError.badField(
+                            "host",
+                            "must be a host name or IP address of 1 to "
+                                    + MAX_HOST_LENGTH
+                                    + " characters"));
         }
         if (port < 1 || port > MAX_PORT) {
-            throw new ApiException(ApiError.badField("port", "must be 1 to " + MAX_PORT));
+            throw new ApiException(ApiError.badField("port", "must be between 1 and " + MAX_PORT));
         }
         requireNodeId(nodeId);
         var voter = new QuorumVoter(nodeId, directoryId, new Endpoint(host, port));
         return submitter.submit(new ControllerCommand.AddVoter(voter), VotersUpdated.class, caller);
     }
 
+    /// Removes the voter with the given node ID and metadata directory ID from the quorum.
     public CompletionStage<CommittedChange<VotersUpdated>> removeVoter(
             int nodeId, UUID directoryId, RequestContext caller) {
         access.requireCluster(caller, Operation.ALTER);
@@ -71,24 +79,27 @@ public final class ClusterAdminService {
         return submitter.submit(command, VotersUpdated.class, caller);
     }
 
-    /// Forgets a broker that is stopped for good.
+    /// Unregisters a broker that has been shut down permanently.
     public CompletionStage<CommittedChange<Done>> removeBroker(int nodeId, RequestContext caller) {
         access.requireCluster(caller, Operation.ALTER);
         requireNodeId(nodeId);
         return submitter.submit(new ControllerCommand.UnregisterBroker(nodeId), Done.class, caller);
     }
 
-    /// Has leaders elected anew.
+    /// Triggers leader elections.
     ///
-    /// @param requested in which partitions; none: in all
-    /// @return those that have another leader now
+    /// @param requested the partitions, or empty for all partitions, which is not allowed for an
+    ///   unclean election
+    /// @return the partitions whose leader changed
     public CompletionStage<CommittedChange<LeadersElected>> electLeaders(
             Collection<PartitionKey> requested, ElectionKind kind, RequestContext caller) {
         access.requireCluster(caller, Operation.ALTER);
         if (requested.isEmpty() && kind == ElectionKind.UNCLEAN) {
             throw new ApiException(
                     ApiError.badField(
-                            "partitions", "must name those that may lose records by the election"));
+                            "partitions",
+                            "must not be empty for an unclean election, which can lose acknowledged"
+                                    + " records"));
         }
         var partitions =
                 requested.isEmpty() ? allPartitions() : resolvePartitions(requested, caller);
@@ -116,7 +127,8 @@ public final class ClusterAdminService {
         return partitions;
     }
 
-    /// A batch holds so many elections: what is left over is asked for again.
+    /// Repeats the command until it changes nothing, because a metadata batch holds a limited
+    /// number of elections.
     private CompletionStage<CommittedChange<LeadersElected>> elect(
             SortedSet<TopicIdPartition> partitions,
             ElectionKind kind,

@@ -22,23 +22,24 @@ import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
-/// Brings changes to the controller, which decides them, and waits until this node's replicas
-/// follow them, so that the next question to this node shows the change.
+/// Submits an admin command to the controller and waits until this node has applied the resulting
+/// metadata change, so that the caller's next request to this node sees it.
 ///
-/// @param metadata image and controller
-/// @param appliedOffset how far the replicas follow the image
+/// @param metadata provides the connection to the controller
+/// @param appliedOffset the metadata offset that this node's replicas have applied
 record CommandSubmitter(MetadataSource metadata, AppliedOffsetTracker appliedOffset) {
 
     private static final Logger LOG = LoggerFactory.getLogger(CommandSubmitter.class);
 
-    /// How long an answer waits for this node's replicas; the change itself is committed by then.
+    /// How long to wait for this node's replicas to apply a change that is already committed.
     private static final long APPLY_TIMEOUT_MS = 10_000;
 
-    /// Completes when the change is committed, and followed by this node's replicas; at the latest
-    /// [#APPLY_TIMEOUT_MS] after the commit.
+    /// Submits a command. Completes when the change is committed and applied by this node's
+    /// replicas, or at most [#APPLY_TIMEOUT_MS] after the commit.
     ///
-    /// @param resultType what the command answers
-    /// @return fails with an [ApiException] when the command is not carried out
+    /// @param resultType the type of the command's result
+    /// @return a stage that fails with an [ApiException] if the command was rejected or its commit
+    ///   could not be confirmed
     <R extends CommandResult> CompletionStage<CommittedChange<R>> submit(
             ControllerCommand command, Class<R> resultType, RequestContext caller) {
         long timeoutMs = caller.timeoutMs(StreamTimer.nowMs(), ApiLimits.ACK_TIMEOUT_MS);
@@ -63,7 +64,8 @@ record CommandSubmitter(MetadataSource metadata, AppliedOffsetTracker appliedOff
                         });
     }
 
-    /// The change names who asked for it. Voters are no records of the metadata.
+    /// Attaches the caller as the author of the change. Voter changes have no author, because they
+    /// are not metadata records.
     private static ControllerCommand withAuthor(ControllerCommand command, RequestContext caller) {
         if (command instanceof ControllerCommand.VoterCommand) {
             return command;
@@ -77,7 +79,7 @@ record CommandSubmitter(MetadataSource metadata, AppliedOffsetTracker appliedOff
                 new MetadataChangeAuthor(caller.principal().name(), host, caller.protocol()));
     }
 
-    /// What is committed is answered as such, even where this node is slow to follow.
+    /// A committed change is reported as successful even if this node is slow to apply it.
     private static <R extends CommandResult> CommittedChange<R> warnIfNotApplied(
             CommittedChange<R> change, @Nullable Throwable timeout) {
         if (timeout != null) {
@@ -85,7 +87,9 @@ record CommandSubmitter(MetadataSource metadata, AppliedOffsetTracker appliedOff
                     .addKeyValue("metadata_offset", change.metadataOffset())
                     .addKeyValue("waited_ms", APPLY_TIMEOUT_MS)
                     .addKeyValue("cause", timeout.toString())
-                    .log("A committed change is answered before this node follows it");
+                    .log(
+                            "Responding to an admin request before this node has applied the"
+                                    + " committed metadata change");
         }
         return change;
     }

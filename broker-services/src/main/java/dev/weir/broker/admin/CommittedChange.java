@@ -3,9 +3,9 @@ package dev.weir.broker.admin;
 
 import dev.weir.metadata.controller.core.CommandResult;
 
-/// A change that is committed.
+/// The result of a controller command that was committed, with its metadata offset.
 ///
-/// @param result what the controller says of it
-/// @param metadataOffset the first metadata offset that has it; for a change that was only checked,
-///   the offset that it was checked against
+/// @param result the controller's result
+/// @param metadataOffset the first metadata offset that includes the change; for a validate-only
+///   request, the offset that it was validated against
 public record CommittedChange<R extends CommandResult>(R result, long metadataOffset) {}

@@ -21,9 +21,10 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletionStage;
 
-/// Shows and changes configurations. Stateless.
+/// Describes and alters the configuration of the cluster, brokers, topics and consumer groups.
+/// Stateless.
 ///
-/// All calls fail, or throw, an [ApiException] when they are refused.
+/// A rejected request throws, or fails its stage with, an [ApiException].
 public final class ConfigAdminService {
 
     private final MetadataSource metadata;
@@ -42,25 +43,26 @@ public final class ConfigAdminService {
         this.submitter = submitter;
     }
 
-    /// What a configuration is for.
+    /// The resource that a configuration applies to.
     public sealed interface Scope {
 
-        /// All topics and brokers that have none of their own.
+        /// The cluster-wide defaults, which apply unless a topic or broker overrides them.
         record Cluster() implements Scope {}
 
         record Broker(int nodeId) implements Scope {}
 
         record Topic(TopicKey key) implements Scope {}
 
-        /// A consumer group, which need not exist.
+        /// A consumer group, which does not have to exist yet.
         record Group(String name) implements Scope {}
     }
 
-    /// A configuration as it counts.
+    /// The effective configuration of a resource.
     ///
-    /// @param metadataOffset the metadata that it was read from
+    /// @param metadataOffset the offset of the metadata image that it was read from
     public record ConfigDescription(List<EffectiveConfigValue> values, long metadataOffset) {}
 
+    /// Returns the effective configuration of a resource from this node's metadata image.
     public ConfigDescription describe(Scope scope, RequestContext caller) {
         var image = metadata.image();
         var values =
@@ -86,18 +88,19 @@ public final class ConfigAdminService {
         return new ConfigDescription(values, image.offset());
     }
 
-    /// What would count for a topic that is made now. Anybody may know who may make one.
+    /// Returns the effective configuration that a topic created now would have. There is no
+    /// authorization check, because any caller that may create the topic may see it.
     ///
-    /// @param overrides what the topic sets itself
+    /// @param overrides the topic's own configuration values
     public List<EffectiveConfigValue> describeNewTopic(
             Map<String, String> overrides, int replicationFactor) {
         return configs.ofNewTopic(metadata.image(), overrides, replicationFactor);
     }
 
-    /// Changes values, all or none.
+    /// Alters configuration values atomically.
     ///
-    /// @param values by key; empty to remove the scope's own value
-    /// @param validateOnly whether only to say if it can be done
+    /// @param values the new values by key; an empty value removes the resource's override
+    /// @param validateOnly whether to validate the change without applying it
     public CompletionStage<CommittedChange<Done>> alter(
             Scope scope,
             SortedMap<String, Optional<String>> values,
@@ -143,7 +146,8 @@ public final class ConfigAdminService {
     static void requireBroker(ClusterImage image, int nodeId) {
         if (image.brokers().broker(nodeId).isEmpty()) {
             throw new ApiException(
-                    ApiError.of(ErrorReason.UNKNOWN_BROKER, "there is no broker " + nodeId));
+                    ApiError.of(
+                            ErrorReason.UNKNOWN_BROKER, "broker " + nodeId + " is not registered"));
         }
     }
 }

@@ -27,14 +27,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
-/// One partition of a deletion: what its leader has, what is to go, and how it ended.
+/// Tracks one partition of a DeleteRecords request: resolves the target offset with the partition's
+/// leader, waits for the leader to apply the committed deletion, and holds the outcome.
 ///
-/// **Threading:** one step after the other, each on the thread that ended the last one.
+/// Not thread-safe: steps run one at a time, each on the thread that completed the previous one.
 final class DeleteRecordsOperation {
 
     private static final Logger LOG = LoggerFactory.getLogger(DeleteRecordsOperation.class);
 
-    /// The offset that stands for the high watermark, as in Kafka.
+    /// The special offset that means the high watermark, as in Kafka.
     private static final long HIGH_WATERMARK = -1;
 
     /// How far the caller's clock may be ahead of this node's.
@@ -45,15 +46,15 @@ final class DeleteRecordsOperation {
     private final Target target;
     private final ReadStart before;
 
-    /// What is to go, once the leader was asked.
+    /// The offset and leader epoch up to which to delete, once the leader has responded.
     private DeletionBoundary toDelete = DeletionBoundary.NONE;
 
-    /// Set when nothing is left to do.
+    /// The final outcome, or `null` while the operation is pending.
     private @Nullable DeletionOutcome outcome;
 
-    /// Where records go, for whom, and how long their leader is waited for.
+    /// The partition to delete from, the caller, and the deadline for the leader's responses.
     ///
-    /// @param deadlineMs monotonic
+    /// @param deadlineMs a monotonic time
     record Target(TopicImage topic, int partition, Principal principal, long deadlineMs) {}
 
     DeleteRecordsOperation(
@@ -67,14 +68,16 @@ final class DeleteRecordsOperation {
         this.before = before;
     }
 
-    /// Nothing goes because of an offset without a meaning, or a time in another unit: that would
-    /// mean every record.
+    /// Rejects an invalid offset or a timestamp in the future. A timestamp in the wrong unit would
+    /// otherwise delete every record.
     ///
-    /// @param nowMs wall clock
+    /// @param nowMs the wall-clock time
     /// @throws ApiException `INVALID_REQUEST`
     static void validate(ReadStart before, long nowMs) {
         if (before instanceof ReadStart.At(long offset) && offset < HIGH_WATERMARK) {
-            throw new ApiException(ApiError.badField("before.offset", "must be -1 or more"));
+            throw new ApiException(
+                    ApiError.badField(
+                            "before.offset", "must be at least 0, or -1 for the high watermark"));
         }
         if (before instanceof ReadStart.Lookup(OffsetQuery.ForTimestamp(long timestampMs))
                 && timestampMs > nowMs + MAX_CLOCK_SKEW_MS) {
@@ -85,9 +88,9 @@ final class DeleteRecordsOperation {
     private static ApiError futureTimestampError(long timestampMs, long nowMs) {
         return ApiError.badField(
                 "before.timestamp_ms",
-                "must be a time that has come, in milliseconds since 1970: "
+                "must be in milliseconds since the Unix epoch and not in the future, but is "
                         + timestampMs
-                        + " is not, on this node it is "
+                        + "; the time on this node is "
                         + nowMs
                         + " ("
                         + Instant.ofEpochMilli(nowMs)
@@ -98,17 +101,17 @@ final class DeleteRecordsOperation {
         return new TopicIdPartition(target.topic.topicId(), target.partition);
     }
 
-    /// Whether something is left to do.
+    /// Returns whether the operation has no outcome yet.
     boolean isPending() {
         return outcome == null;
     }
 
-    /// How it ended.
+    /// Returns the outcome.
     ///
-    /// @throws IllegalStateException while it is open
+    /// @throws IllegalStateException if the operation is pending
     DeletionOutcome outcome() {
         if (outcome == null) {
-            throw new IllegalStateException("not yet known");
+            throw new IllegalStateException("the deletion has no outcome yet");
         }
         return outcome;
     }
@@ -117,7 +120,8 @@ final class DeleteRecordsOperation {
         return toDelete;
     }
 
-    /// Asks the leader what may go. It is open still if that is anything.
+    /// Queries the leader to resolve the offset to delete up to. The operation stays pending if
+    /// there are records to delete.
     CompletionStage<Void> queryLeader() {
         var done = new CompletableFuture<Void>();
         queryLeader(
@@ -149,7 +153,8 @@ final class DeleteRecordsOperation {
         }
     }
 
-    /// It is committed. Waits until the leader shows no more of it, and then has an outcome.
+    /// Waits until the leader's log start offset reflects the committed deletion, and then sets the
+    /// outcome.
     CompletionStage<Void> awaitLeader() {
         var done = new CompletableFuture<Void>();
         awaitLeader(done);
@@ -160,7 +165,8 @@ final class DeleteRecordsOperation {
         queryLeader(
                 new OffsetQuery.Earliest(),
                 response -> {
-                    // One of a later epoch was elected after the deletion: it has heard of both.
+                    // A leader with a higher epoch was elected after the deletion, so it has
+                    // applied the deletion too.
                     var isApplied =
                             response.logStartOffset() >= toDelete.endOffset()
                                     || response.leaderEpoch() > toDelete.leaderEpoch();
@@ -176,7 +182,8 @@ final class DeleteRecordsOperation {
                                                 LeaderRetryPolicy.POLL_INTERVAL_MS,
                                                 () -> awaitLeader(done));
                     } else {
-                        onLeaderUnconfirmed("the leader has not heard of it");
+                        onLeaderUnconfirmed(
+                                "the leader did not apply the deletion before the deadline");
                         done.complete(null);
                     }
                 },
@@ -186,12 +193,14 @@ final class DeleteRecordsOperation {
                 });
     }
 
-    /// What is committed is answered as such: the next leader obeys it.
+    /// Reports success anyway, because the deletion is committed and the next leader will apply it.
     private void onLeaderUnconfirmed(String cause) {
         LOG.atWarn()
                 .addKeyValue("partition", target.topic.topicId() + "/" + target.partition)
                 .addKeyValue("cause", cause)
-                .log("Deleted records may be read for a moment longer");
+                .log(
+                        "The partition's leader has not confirmed a committed record deletion; the"
+                                + " records may remain readable briefly");
         markDeleted(toDelete.endOffset());
     }
 
@@ -204,7 +213,8 @@ final class DeleteRecordsOperation {
         outcome = new DeletionOutcome.Rejected(target.topic.name(), target.partition, error);
     }
 
-    /// Only a leader answers that is as new as this node's image.
+    /// Queries the leader with the leader epoch from this node's image, so that a stale leader
+    /// cannot respond.
     private void queryLeader(
             OffsetQuery query,
             Consumer<ListOffsetsOutcome.Found> onResponse,

@@ -27,8 +27,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/// Deletes records: the leader of each partition says what is committed, the controller writes down
-/// what is to go, and the answer comes when the leaders show no more of it (ADR 18). Stateless.
+/// Deletes a partition's records before a given offset or timestamp, like Kafka's DeleteRecords
+/// (ADR 18). Stateless.
+///
+/// Each partition's leader resolves the position and checks it against the high watermark, and the
+/// controller commits the deletion to the metadata log. The response is sent once the leaders have
+/// advanced their log start offsets.
 public final class DeleteRecordsService {
 
     private final MetadataSource metadata;
@@ -53,15 +57,17 @@ public final class DeleteRecordsService {
         this.submitter = submitter;
     }
 
-    /// Records that are to go.
+    /// The records to delete from one partition.
     ///
-    /// @param before all in front of this position; offset -1 stands for the high watermark
+    /// @param before the position before which all records are deleted; offset -1 means the high
+    ///   watermark
     public record PartitionRequest(PartitionKey partition, ReadStart before) {}
 
-    /// Deletes what is wanted, as far as each partition allows.
+    /// Deletes records. Each partition succeeds or fails independently.
     ///
-    /// @return an outcome for each, in the same order
-    /// @throws ApiException what is wrong with the request; then nothing is deleted
+    /// @return one outcome per request, in the same order
+    /// @throws ApiException if the request is invalid or not authorized, in which case nothing is
+    ///   deleted
     public CompletionStage<List<DeletionOutcome>> delete(
             List<PartitionRequest> requests, RequestContext caller) {
         limits.requirePartitions(requests.size());
@@ -75,7 +81,7 @@ public final class DeleteRecordsService {
         for (var operation : operations) {
             if (!seen.add(operation.id())) {
                 throw new ApiException(
-                        ApiError.badField("partitions", "must name each partition once"));
+                        ApiError.badField("partitions", "must not contain duplicates"));
             }
         }
         return runToCompletion(operations, caller)
@@ -98,10 +104,9 @@ public final class DeleteRecordsService {
             throw new ApiException(
                     ApiError.of(
                             ErrorReason.POLICY_VIOLATION,
-                            "topic "
+                            "cannot delete records from topic "
                                     + MessageSanitizer.quote(topic.name())
-                                    + " keeps the last record of each key: its cleanup.policy is"
-                                    + " compact"));
+                                    + ": its cleanup.policy is compact"));
         }
         DeleteRecordsOperation.validate(request.before, System.currentTimeMillis());
         var target =
@@ -109,7 +114,8 @@ public final class DeleteRecordsService {
         return new DeleteRecordsOperation(metadata, leaderOffsets, target, request.before);
     }
 
-    /// Again for those whose leader changed in between, until each has an outcome.
+    /// Runs the operations, retrying those whose leader changed in the meantime, until each has an
+    /// outcome.
     private CompletionStage<Void> runToCompletion(
             List<DeleteRecordsOperation> operations, RequestContext caller) {
         return runAll(pending(operations), DeleteRecordsOperation::queryLeader)

@@ -28,10 +28,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/// Makes the administrative changes that delete records as a side effect, and only if the caller
-/// has allowed it. The same call previews and executes a change (ADR 29).
+/// Guards admin changes that delete records as a side effect, such as lowering retention: they are
+/// applied only if the caller has confirmed the deletion. The same call previews and executes a
+/// change (ADR 29).
 ///
-/// Kafka's protocol cannot express the permission, so its adapter calls [TopicAdminService] and
+/// Kafka's protocol cannot express the confirmation, so its adapter calls [TopicAdminService] and
 /// [ConfigAdminService] directly. Thread-safe. Calls fail with, or throw, an [ApiException].
 public final class DeletionAdminService {
 
@@ -64,14 +65,14 @@ public final class DeletionAdminService {
     public record PlannedChange<T>(T result, DeletionPlan plan) {}
 
     /// Calls [TopicAdminService#alter]. Fails with `DELETION_NOT_CONFIRMED` if the plan is not
-    /// empty, unless `allowsDeletion` is set or the change is only checked.
+    /// empty, unless `allowsDeletion` is set or the change is validate-only.
     public CompletionStage<PlannedChange<TopicAdminService.AlterResult>> alterTopic(
             TopicKey key,
             TopicAdminService.AlterRequest change,
             boolean allowsDeletion,
             RequestContext caller) {
         var topicId = access.resolveTopic(metadata.image(), key, caller, Operation.ALTER).topicId();
-        // By id, so that the plan and the change apply to the same topic.
+        // Use the ID, so that the plan and the change apply to the same topic.
         var topic = new TopicKey.ById(topicId);
         return apply(
                 new Request(
@@ -119,7 +120,8 @@ public final class DeletionAdminService {
                         });
     }
 
-    /// A plan covers only records, so every reduction needs confirmation.
+    /// Requires confirmation for every reduction of the offsets retention, because a plan covers
+    /// only records.
     private void rejectShorterOffsetsRetention(Request request) {
         var key = ConfigKeys.OFFSETS_RETENTION_MS;
         var before = metadata.image();

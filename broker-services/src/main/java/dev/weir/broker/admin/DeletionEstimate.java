@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin;
 
-/// The data that stricter retention would delete. Records are counted as offsets, so the counts are
-/// upper bounds for a log that has been compacted.
+/// An estimate of the records and bytes that stricter retention settings would delete. Records are
+/// counted as offsets, so the counts are upper bounds for a log that has been compacted.
 ///
-/// @param records deleted by the next retention check
+/// @param records the records that the next retention check deletes
 /// @param bytes the size of their segments on one replica
 /// @param expiredRecords further records that are older than the new retention, and are deleted
 ///   once the rest of their segment is that old too

@@ -3,18 +3,18 @@ package dev.weir.broker.admin;
 
 import dev.weir.broker.error.ApiError;
 
-/// How the deletion of a partition's records ended.
+/// The result of a DeleteRecords request for one partition: the new log start offset or an error.
 public sealed interface DeletionOutcome {
 
     String topic();
 
     int partition();
 
-    /// The records are gone.
+    /// The records were deleted.
     ///
-    /// @param logStartOffset the first offset that is left
+    /// @param logStartOffset the first remaining offset
     record Deleted(String topic, int partition, long logStartOffset) implements DeletionOutcome {}
 
-    /// Nothing was deleted.
+    /// The request was rejected, and nothing was deleted.
     record Rejected(String topic, int partition, ApiError error) implements DeletionOutcome {}
 }

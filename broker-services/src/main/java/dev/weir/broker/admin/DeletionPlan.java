@@ -4,14 +4,15 @@ package dev.weir.broker.admin;
 import java.util.List;
 import java.util.Optional;
 
-/// The stored records that a configuration change deletes.
+/// A preview of the stored records that a configuration change, such as a shorter retention, would
+/// delete in each partition.
 ///
-/// @param partitions those that lose records or might, sorted by topic and partition
+/// @param partitions the partitions that lose or might lose records, sorted by topic and partition
 public record DeletionPlan(List<Entry> partitions) {
 
     static final DeletionPlan EMPTY = new DeletionPlan(List.of());
 
-    /// One partition.
+    /// The estimate for one partition.
     ///
     /// @param estimate empty if the partition has no leader or the leader did not respond
     public record Entry(String topic, int partition, Optional<DeletionEstimate> estimate) {}

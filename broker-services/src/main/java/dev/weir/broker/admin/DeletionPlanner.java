@@ -23,8 +23,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/// Computes the [DeletionPlan] of a configuration change by asking the leaders of the partitions
-/// whose settings become stricter. Thread-safe; does not block.
+/// Estimates which records a configuration change would delete (a [DeletionPlan]), by querying the
+/// leaders of the partitions whose retention or compaction settings become stricter. Thread-safe;
+/// does not block.
 record DeletionPlanner(
         MetadataSource metadata, EffectiveConfigs configs, NodeStorage.Locator nodes) {
 
@@ -81,8 +82,8 @@ record DeletionPlanner(
                                                 .toList()));
     }
 
-    /// Asks the current leaders until every partition that has one is estimated or the deadline
-    /// passes.
+    /// Queries the current leaders until every partition that has a leader is estimated or the
+    /// deadline passes.
     private CompletableFuture<Boolean> collect(
             List<RetentionQuery> queries,
             Map<TopicIdPartition, DeletionEstimate> estimates,

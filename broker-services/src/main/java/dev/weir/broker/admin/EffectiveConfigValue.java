@@ -3,12 +3,13 @@ package dev.weir.broker.admin;
 
 import dev.weir.metadata.config.ConfigResolver;
 
-/// What a configuration key is now, and why.
+/// The effective value of a configuration key, with its source, default and description.
 ///
-/// @param source where the value comes from
-/// @param defaultValue what it would be if nobody had set it; empty for nothing
-/// @param description for people; Markdown
-/// @param isDynamic whether it can be changed while nodes run
+/// @param source the level at which the value is set
+/// @param defaultValue the value that applies if the key is not set anywhere; empty if there is
+///   none
+/// @param description the key's documentation, in Markdown
+/// @param isDynamic whether the key can be changed without restarting nodes
 /// @param isSensitive whether the key holds a secret; `value` is then always empty, and `source`
 ///   shows whether it is set
 public record EffectiveConfigValue(

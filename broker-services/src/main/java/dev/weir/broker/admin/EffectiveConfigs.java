@@ -26,12 +26,14 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.function.Function;
 
-/// What counts of all that is configured: in the cluster's metadata and in this node's file.
+/// Computes the effective configuration of topics, groups, brokers and the cluster from the dynamic
+/// settings in the metadata and this node's configuration file.
 ///
-/// @param config this node's file
+/// @param config this node's static configuration
 public record EffectiveConfigs(BrokerConfig config) {
 
-    /// Every key that applies to a topic, and those that it only keeps.
+    /// Returns every key that applies to a topic, followed by the Kafka keys that are stored for it
+    /// but ignored.
     public List<EffectiveConfigValue> ofTopic(ClusterImage image, TopicImage topic) {
         int replicationFactor =
                 topic.partitions().isEmpty() ? 1 : topic.partitions().getFirst().replicas().size();
@@ -82,9 +84,9 @@ public record EffectiveConfigs(BrokerConfig config) {
                 .ifPresent(values::add);
     }
 
-    /// Every key as it would count for a topic that is not there yet.
+    /// Returns the configuration that a new topic would have.
     ///
-    /// @param overrides what the topic sets itself
+    /// @param overrides the topic's own configuration values
     List<EffectiveConfigValue> ofNewTopic(
             ClusterImage image, Map<String, String> overrides, int replicationFactor) {
         var topicId = new UUID(0, 0);
@@ -106,7 +108,7 @@ public record EffectiveConfigs(BrokerConfig config) {
         return factor == null ? OptionalInt.empty() : OptionalInt.of(factor);
     }
 
-    /// Whether a topic lets records go that no newer ones replace.
+    /// Returns whether the topic's `cleanup.policy` includes `delete`.
     boolean hasDeletePolicy(ClusterImage image, TopicImage topic) {
         var policy =
                 resolver(image).forTopic(ConfigKeys.CLEANUP_POLICY, topic.topicId(), 1).value();
@@ -121,7 +123,7 @@ public record EffectiveConfigs(BrokerConfig config) {
                 .toList();
     }
 
-    /// Every key that the cluster can set for all.
+    /// Returns every key that can be set cluster-wide.
     List<EffectiveConfigValue> ofCluster(ClusterImage image) {
         var resolver = resolver(image);
         var values = values(Level.CLUSTER, resolver::forCluster);
@@ -131,7 +133,8 @@ public record EffectiveConfigs(BrokerConfig config) {
         return values;
     }
 
-    /// Every key that applies to a broker; of this node also what only its file can say.
+    /// Returns every key that applies to a broker. For this node, the result also includes the
+    /// static keys.
     List<EffectiveConfigValue> ofBroker(ClusterImage image, int nodeId) {
         var resolver = resolver(image, nodeId);
         var values = values(Level.BROKER, resolver::forBroker);
@@ -179,7 +182,7 @@ public record EffectiveConfigs(BrokerConfig config) {
                 false);
     }
 
-    /// What counts on this node.
+    /// Returns a resolver for the values that apply on this node.
     public ConfigResolver resolver(ClusterImage image) {
         return resolver(image, config.nodeId());
     }
@@ -209,7 +212,7 @@ public record EffectiveConfigs(BrokerConfig config) {
                 true);
     }
 
-    /// What only this node's file can say.
+    /// Describes a static key of this node's configuration file.
     public EffectiveConfigValue ofFile(BrokerConfigKey<?> key) {
         var value = config.find(key);
         var text = value == null ? "" : value.toString();

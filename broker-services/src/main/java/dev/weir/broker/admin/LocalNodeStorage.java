@@ -17,7 +17,8 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
-/// The [NodeStorage] of this node. Thread-safe.
+/// Implements [NodeStorage] on this node's data directories: estimates what stricter retention
+/// would delete, and lists or deletes orphaned partitions. Thread-safe.
 ///
 /// @param onOrphansDeleted runs after each deletion of orphaned partitions
 public record LocalNodeStorage(DataDirectories data, Runnable onOrphansDeleted)
@@ -98,7 +99,8 @@ public record LocalNodeStorage(DataDirectories data, Runnable onOrphansDeleted)
     @Override
     public CompletableFuture<List<OrphanedPartition>> orphans(
             Set<UUID> topicIds, boolean deletes, Principal principal) {
-        // The deletion waits for the disk, which the threads of admin calls must not.
+        // The deletion blocks on the disk, which is not allowed on the threads that serve admin
+        // calls.
         return CompletableFuture.supplyAsync(
                 () -> selectOrphans(topicIds, deletes), Thread::startVirtualThread);
     }

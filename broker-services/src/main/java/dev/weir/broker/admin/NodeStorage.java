@@ -10,8 +10,11 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
-/// Operations on the files of one node, which may be this one or another. Callers are authorized
-/// before. Implementations are thread-safe and do not block.
+/// Admin operations on the log files of a local or remote node: estimating what stricter retention
+/// would delete, and listing or deleting orphaned partitions.
+///
+/// The caller must already have authorized the request. Implementations are thread-safe and do not
+/// block.
 public interface NodeStorage {
 
     /// Estimates deletions in partitions that the node leads.
@@ -23,7 +26,7 @@ public interface NodeStorage {
     /// Lists the node's orphaned partitions, and optionally deletes them durably.
     ///
     /// @param topicIds the topics to select; empty selects all
-    /// @param principal the caller, whom another node authorizes again
+    /// @param principal the caller, which a remote node authorizes again
     /// @return the selected partitions; fails if the node does not respond or its disk fails
     CompletableFuture<List<OrphanedPartition>> orphans(
             Set<UUID> topicIds, boolean deletes, Principal principal);

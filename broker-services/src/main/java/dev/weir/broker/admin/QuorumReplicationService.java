@@ -20,8 +20,8 @@ import java.util.concurrent.CompletionStage;
 
 /// Reports how far each voter and observer has replicated the metadata log.
 ///
-/// Only the quorum's leader knows the voters' progress, and only an observer (a broker that does
-/// not vote) knows its own, so both are queried. Stateless and thread-safe; never blocks.
+/// Only the quorum leader has the voters' progress, and each observer (a broker that does not vote)
+/// has only its own, so both are queried. Stateless and thread-safe; never blocks.
 ///
 /// @param peers queries other nodes
 public record QuorumReplicationService(MetadataSource metadata, AccessControl access, Peers peers) {
@@ -42,10 +42,11 @@ public record QuorumReplicationService(MetadataSource metadata, AccessControl ac
     /// The state of the quorum.
     ///
     /// @param status this node's view
-    /// @param leader the report of the leader that `status` names; empty if there is no leader or
+    /// @param leader the report of the leader according to `status`; empty if there is no leader or
     ///   it did not respond
     /// @param observerIds all registered observers, in ascending order
-    /// @param progress of the voters and observers for which it is known; empty without `leader`
+    /// @param progress the progress of the voters and observers for which it is known; empty
+    ///   without `leader`
     public record Description(
             QuorumStatus status,
             Optional<Report> leader,
@@ -66,7 +67,7 @@ public record QuorumReplicationService(MetadataSource metadata, AccessControl ac
         CompletableFuture<Optional<Report>> query(int nodeId, Principal principal);
     }
 
-    /// Describes the quorum. A request from another node is answered from local state only.
+    /// Describes the quorum. A request forwarded by another node is served from local state only.
     ///
     /// @throws dev.weir.broker.error.ApiException if the caller may not describe the cluster
     public CompletionStage<Description> describe(RequestContext caller) {

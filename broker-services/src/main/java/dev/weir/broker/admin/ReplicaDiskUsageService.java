@@ -22,34 +22,38 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/// What the replicas of a topic take of their nodes' disks. Stateless.
+/// Reports the disk usage of partition replicas, either of one topic across all nodes or of all
+/// topics on this node. Stateless.
 ///
-/// @param nodeId of this node
+/// @param nodeId the ID of this node
 /// @param partitions this node's replicas
 public record ReplicaDiskUsageService(
         int nodeId, MetadataSource metadata, PartitionRegistry partitions, AccessControl access) {
 
-    /// One replica.
+    /// The disk usage of one replica.
     public record ReplicaUsage(int partition, int nodeId, Partition.Usage usage) {}
 
-    /// What nodes said.
+    /// The combined responses of the nodes.
     ///
-    /// @param replicas by partition, then by node; those that cannot be opened are missing
-    /// @param unresponsiveNodes nodes that did not answer
+    /// @param replicas sorted by partition and then by node; replicas that cannot be opened are
+    ///   omitted
+    /// @param unresponsiveNodes the nodes that did not respond
     public record Result(List<ReplicaUsage> replicas, List<Integer> unresponsiveNodes) {}
 
-    /// How another node is asked for its own replicas.
+    /// Fetches the usage of another node's local replicas.
     @FunctionalInterface
     public interface PeerClient {
 
-        /// @return empty if it does not answer in time
+        /// Completes with the node's replicas of a topic, or with an empty result if it does not
+        /// respond in time.
         CompletableFuture<Optional<List<ReplicaUsage>>> query(
                 int nodeId, UUID topicId, Principal principal);
     }
 
-    /// Asks all nodes that have replicas of a topic; for another node only this one.
+    /// Queries all nodes that host replicas of a topic. For a forwarded request, reports only the
+    /// local replicas.
     ///
-    /// @throws dev.weir.broker.error.ApiException as [AccessControl#resolveTopic]
+    /// @throws dev.weir.broker.error.ApiException as for [AccessControl#resolveTopic]
     public CompletionStage<Result> describeTopic(
             TopicKey key, RequestContext caller, PeerClient peers) {
         var topic = access.resolveTopic(metadata.image(), key, caller, Operation.DESCRIBE);
@@ -69,10 +73,10 @@ public record ReplicaDiskUsageService(
                 .thenApply(_ -> merge(responses));
     }
 
-    /// This node's replicas of a topic.
+    /// The usage of this node's replicas of one topic.
     public record TopicUsage(TopicImage topic, List<ReplicaUsage> replicas) {}
 
-    /// What all replicas of this node take; of topics that the caller may see.
+    /// Returns the usage of this node's replicas, for the topics that the caller may describe.
     public CompletionStage<List<TopicUsage>> describeNode(RequestContext caller) {
         var responses = new ArrayList<CompletableFuture<TopicUsage>>();
         for (var topic : metadata.image().topics().all()) {

@@ -23,8 +23,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Logs, and reports as node problems, the conditions under which this node keeps or deletes
-/// records differently from what its operator may expect (ADR 29). Thread-safe.
+/// Detects conditions under which this node keeps or deletes records differently than its operator
+/// may expect, and reports them as log warnings and health problems (ADR 29). The conditions are
+/// orphaned partitions, ignored topic defaults in the configuration file, and suspended default
+/// retention.
+///
+/// Thread-safe.
 public final class RetentionMonitor {
 
     private static final Logger LOG = LoggerFactory.getLogger(RetentionMonitor.class);
@@ -34,7 +38,7 @@ public final class RetentionMonitor {
     private final NodeProblems problems;
     private final Object orphanCheck = new Object();
     private final Map<HealthCode, NodeProblem> raised =
-            new EnumMap<>(HealthCode.class); // guarded by this
+            new EnumMap<>(HealthCode.class); // Guarded by this.
 
     public RetentionMonitor(BrokerConfig config, DataDirectories data, NodeProblems problems) {
         this.config = config;
@@ -42,12 +46,13 @@ public final class RetentionMonitor {
         this.problems = problems;
     }
 
-    /// Evaluates an image that this node's replicas reflect. Does not wait for the disk.
+    /// Evaluates a metadata image that this node's replicas have applied. Does not wait for the
+    /// disk.
     public void onImage(ClusterImage image) {
         TopicDefaults.metadataId(image)
                 .ifPresent(id -> data.onImageApplied(id, image.offset(), this::checkOrphans));
         var unreported = TopicDefaults.unreportedBrokers(image);
-        // A node's own report is under way when it starts, which is no problem.
+        // Ignore this node, whose own report is still in flight during startup.
         boolean isPending =
                 !image.topics().idByName().isEmpty()
                         && unreported.stream().anyMatch(id -> id != config.nodeId());
@@ -108,7 +113,8 @@ public final class RetentionMonitor {
 
     /// Evaluates the node's orphaned partitions. May wait for the disk.
     public void checkOrphans() {
-        // Not the monitor of this object, which images must get without waiting for the disk.
+        // Use a separate lock, because onImage needs this object's monitor and must not wait for
+        // the disk.
         synchronized (orphanCheck) {
             var orphans = data.orphans();
             update(

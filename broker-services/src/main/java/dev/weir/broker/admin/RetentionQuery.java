@@ -7,10 +7,11 @@ import dev.weir.log.RetentionPolicy;
 
 import java.util.Optional;
 
-/// Asks a partition's leader what stricter settings would delete.
+/// A request to a partition's leader to estimate how many records stricter retention or compaction
+/// settings would delete.
 ///
 /// @param retention the limits that become stricter; the others are unlimited
-/// @param compacts whether records become subject to compaction that were not before
+/// @param compacts whether additional records become subject to compaction
 public record RetentionQuery(
         TopicIdPartition partition, RetentionPolicy retention, boolean compacts) {
 

@@ -32,19 +32,19 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntFunction;
 
-/// Brings back a partition whose replicas have all lost files (ADR 26): it scans the replicas, has
-/// one of them rebuild its log from all intact records, and makes that replica the leader.
+/// Recovers a partition whose replicas have all lost files (ADR 26). It scans the replicas, has one
+/// of them rebuild its log from all intact records, and elects that replica as the leader.
 ///
 /// Stateless and thread-safe; never blocks.
 public final class SalvageService {
 
     private static final Logger LOG = LoggerFactory.getLogger(SalvageService.class);
 
-    /// Reaches the replicas of a partition.
+    /// Provides access to a partition's replica on any node.
     @FunctionalInterface
     public interface ReplicaLocator {
 
-        /// Returns the replica on a node, whose steps fail if the node does not respond.
+        /// Returns the replica on a node. Its operations fail if the node does not respond.
         ReplicaSalvage on(int nodeId, TopicIdPartition partition, RequestContext caller);
     }
 
@@ -63,10 +63,11 @@ public final class SalvageService {
         this.submitter = submitter;
     }
 
-    /// Plans a salvage and, if asked to, executes it. Takes as long as reading the whole partition.
+    /// Plans a salvage and, if `execute` is set, carries it out. Takes as long as reading the whole
+    /// partition.
     ///
-    /// @param ignoreUnavailable whether to execute although a replica could not be scanned
-    /// @return fails with an [ApiException], as this method may throw one
+    /// @param ignoreUnavailable whether to execute even if a replica could not be scanned
+    /// @return a stage that fails with an [ApiException], which this method may also throw directly
     public CompletionStage<Result> salvage(
             PartitionKey key,
             boolean execute,
@@ -75,7 +76,8 @@ public final class SalvageService {
             ReplicaLocator replicas) {
         access.requireCluster(caller, Operation.ALTER);
         var image = metadata.image();
-        // In two steps, because internal topics cannot be altered but can be salvaged.
+        // Resolve and authorize separately, because internal topics cannot be altered but can be
+        // salvaged.
         var topic = access.resolveTopic(image, key.topic(), caller, Operation.DESCRIBE);
         access.requireTopic(caller, Operation.ALTER, topic.name());
         var name = topic.name() + "-" + key.number();
@@ -83,11 +85,11 @@ public final class SalvageService {
             throw new ApiException(
                     ApiError.of(
                             ErrorReason.UNKNOWN_TOPIC_OR_PARTITION,
-                            "there is no partition " + name));
+                            "partition " + name + " does not exist"));
         }
         var state = topic.partitions().get(key.number());
         if (state.leader().isPresent()) {
-            throw failure(name, "it has a leader, from which its replicas are refilled");
+            throw failure(name, "it has a leader, from which its replicas recover automatically");
         }
         var id = new TopicIdPartition(topic.topicId(), key.number());
         IntFunction<ReplicaSalvage> nodes = node -> replicas.on(node, id, caller);

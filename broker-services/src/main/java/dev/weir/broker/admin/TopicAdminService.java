@@ -24,9 +24,9 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 
-/// Makes, changes and deletes topics. Stateless.
+/// Creates, alters and deletes topics by submitting commands to the controller. Stateless.
 ///
-/// All calls fail, or throw, an [ApiException] when the change is refused.
+/// A rejected request throws, or fails its stage with, an [ApiException].
 public final class TopicAdminService {
 
     private final MetadataSource metadata;
@@ -48,12 +48,13 @@ public final class TopicAdminService {
         this.submitter = submitter;
     }
 
-    /// A topic that is wanted.
+    /// A request to create a topic.
     ///
-    /// @param partitions how many; empty: this node's `num.partitions`
-    /// @param replicationFactor replicas of each; empty: this node's `default.replication.factor`
-    /// @param configs what differs from the cluster's configuration
-    /// @param validateOnly whether only to say what would be made
+    /// @param partitions the partition count, or empty for this node's `num.partitions`
+    /// @param replicationFactor the replication factor, or empty for this node's
+    ///   `default.replication.factor`
+    /// @param configs the topic's overrides of the cluster configuration
+    /// @param validateOnly whether to validate the request without creating the topic
     public record NewTopic(
             String name,
             OptionalInt partitions,
@@ -88,20 +89,20 @@ public final class TopicAdminService {
                 new ControllerCommand.DeleteTopic(byId(topic)), TopicRemoved.class, caller);
     }
 
-    /// What is to change of a topic.
+    /// A request to alter a topic.
     ///
-    /// @param partitions how many it is to have; empty: as many as it has
-    /// @param configs by key; empty: back to what the cluster's configuration says
-    /// @param validateOnly whether only to say if it can be done
+    /// @param partitions the new partition count, or empty to keep it
+    /// @param configs the new values by key; an empty value removes the topic's override
+    /// @param validateOnly whether to validate the request without applying it
     public record AlterRequest(
             OptionalInt partitions,
             SortedMap<String, Optional<String>> configs,
             boolean validateOnly) {}
 
-    /// A topic that was changed.
+    /// The result of altering a topic.
     ///
-    /// @param topic as this node knows it now
-    /// @param warnings what the change means beside what was asked for, a sentence each
+    /// @param topic the topic in this node's latest metadata image
+    /// @param warnings side effects of the change, one sentence each
     public record AlterResult(TopicImage topic, List<String> warnings, long metadataOffset) {}
 
     public CompletionStage<AlterResult> alter(
@@ -115,8 +116,8 @@ public final class TopicAdminService {
         var warnings =
                 partitions > topic.partitions().size()
                         ? List.of(
-                                "records with the same key go to other partitions from now on:"
-                                        + " order per key ends at the change")
+                                "adding partitions changes which partition a key maps to, so"
+                                        + " ordering per key is not preserved across this change")
                         : List.<String>of();
         var command =
                 new ControllerCommand.AlterTopic(

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What may be changed about the cluster: topics, records, brokers, the quorum.
+/// Administrative operations on topics, configurations, records, brokers and the metadata quorum,
+/// independent of the wire protocol.
 ///
-/// Checks what is wanted, has the controller decide it, and waits until this node has followed.
-/// Holds no state. A door calls [dev.weir.broker.admin.AdminServices]; the room must not see one.
+/// Protocol adapters reach the services through [dev.weir.broker.admin.AdminServices]. A service
+/// authorizes and validates a request, submits it to the controller, and waits until this node has
+/// applied the change. The services are stateless and must not depend on a protocol adapter.
 @NullMarked
 package dev.weir.broker.admin;
 

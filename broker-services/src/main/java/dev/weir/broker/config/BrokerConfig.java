@@ -20,11 +20,11 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Supplier;
 
-/// A node's static configuration: checked, complete, immutable.
+/// A node's static configuration, parsed from its configuration file and validated. Immutable.
 ///
-/// Strict: an unknown key, a missing one, a bad value or a key set twice is a [ConfigException]
-/// that names file, line, key and cure. Topic defaults in the file, [#dynamicDefaults], only
-/// initialize the cluster's values. Durations and sizes may have a unit, such as `7d` or `10GiB`.
+/// An unknown, missing or duplicate key or an invalid value causes a [ConfigException] that gives
+/// the file, line, key and remedy. Topic defaults in the file ([#dynamicDefaults]) only initialize
+/// the cluster's values. Durations and sizes may have a unit, such as `7d` or `10GiB`.
 public final class BrokerConfig {
 
     private final Map<BrokerConfigKey<?>, Object> values;
@@ -40,19 +40,20 @@ public final class BrokerConfig {
         this.warnings = List.copyOf(warnings);
     }
 
-    /// Reads and checks a file. Relative directories in it are relative to the file's directory.
+    /// Loads and validates a configuration file. Relative paths are resolved against the file's
+    /// directory.
     ///
-    /// @throws ConfigException one line, cause and cure
+    /// @throws ConfigException if the file is unreadable or invalid
     public static BrokerConfig load(Path file) {
         var parent = file.toAbsolutePath().normalize().getParent();
         var base = parent == null ? Path.of("/") : parent;
         return new Reader(ConfigFile.read(file), file, base).read();
     }
 
-    /// Checks values that come from no file: for programs and tests. Relative directories are
-    /// relative to the working directory.
+    /// Creates a validated configuration from a map, for embedded use and tests. Relative paths are
+    /// resolved against the working directory.
     ///
-    /// @throws ConfigException one line, cause and cure
+    /// @throws ConfigException if the configuration is invalid
     public static BrokerConfig of(Map<String, String> texts) {
         var entries = new LinkedHashMap<String, ConfigFile.Entry>();
         new TreeMap<>(texts)
@@ -60,9 +61,9 @@ public final class BrokerConfig {
         return new Reader(entries, Path.of("configuration"), Path.of("").toAbsolutePath()).read();
     }
 
-    /// The value of a key that has a default or is required.
+    /// Returns the value of a key.
     ///
-    /// @throws IllegalStateException for a key that has neither and is not set
+    /// @throws IllegalStateException if the key is not set and has no default
     public <T> T get(BrokerConfigKey<T> key) {
         var value = find(key);
         if (value == null) {
@@ -71,10 +72,10 @@ public final class BrokerConfig {
         return value;
     }
 
-    /// The value of a key, or null when it is not set and has no default.
+    /// Returns the value of a key, or `null` if it is not set and has no default.
     @SuppressWarnings("unchecked")
     public <T> @Nullable T find(BrokerConfigKey<T> key) {
-        // The reader stored what the key's own type parsed.
+        // The cast is safe, because the value was parsed by the key's own type.
         return (T) values.get(key);
     }
 
@@ -83,109 +84,111 @@ public final class BrokerConfig {
         return value == null ? fallback.get() : value;
     }
 
-    /// The cluster that the node belongs to.
+    /// Returns the ID of the node's cluster.
     ///
-    /// @throws IllegalStateException when the configuration does not say, see [#withClusterId]
+    /// @throws IllegalStateException if it was neither configured nor set with [#withClusterId]
     public UUID clusterId() {
         return get(BrokerConfigKey.CLUSTER_ID);
     }
 
-    /// This, with the cluster that the node's directories name.
+    /// Returns a copy with the cluster ID that was read from the node's directories.
     public BrokerConfig withClusterId(UUID clusterId) {
         var updated = new HashMap<>(values);
         updated.put(BrokerConfigKey.CLUSTER_ID, clusterId);
         return new BrokerConfig(updated, dynamicDefaults, warnings);
     }
 
-    /// The node's number in the cluster, at least 1.
+    /// Returns the node's ID, at least 1.
     public int nodeId() {
         return get(BrokerConfigKey.NODE_ID);
     }
 
-    /// Where partitions are stored; absolute.
+    /// Returns the absolute path of the primary data directory.
     public Path dataDir() {
         return get(BrokerConfigKey.DATA_DIR);
     }
 
-    /// Where partitions are stored beside that; absolute.
+    /// Returns the absolute paths of the additional data directories.
     public List<Path> extraDataDirs() {
         return get(BrokerConfigKey.DATA_EXTRA_DIRS);
     }
 
-    /// Where the metadata log is stored; absolute.
+    /// Returns the absolute path of the metadata log's directory.
     public Path metadataDir() {
         return getOrElse(BrokerConfigKey.METADATA_DIR, () -> dataDir().resolve("metadata"));
     }
 
-    /// Where clients are served.
+    /// Returns the address of the client listener.
     public HostPort listenAddress() {
         return get(BrokerConfigKey.LISTEN_ADDRESS);
     }
 
-    /// The address that clients are told.
+    /// Returns the address that is advertised to clients.
     public HostPort advertisedAddress() {
         return getOrElse(BrokerConfigKey.ADVERTISED_ADDRESS, this::listenAddress);
     }
 
-    /// Where other nodes are served.
+    /// Returns the address of the inter-node listener.
     public HostPort internalListenAddress() {
         return get(BrokerConfigKey.INTERNAL_LISTEN_ADDRESS);
     }
 
-    /// The address that other nodes are told.
+    /// Returns the address that is advertised to other nodes.
     public HostPort internalAdvertisedAddress() {
         return getOrElse(BrokerConfigKey.INTERNAL_ADVERTISED_ADDRESS, this::internalListenAddress);
     }
 
-    /// Where the quorum's other members reach this one.
+    /// Returns the address of the metadata quorum listener.
     public HostPort quorumListenAddress() {
         return get(BrokerConfigKey.QUORUM_LISTEN_ADDRESS);
     }
 
-    /// Where they are told to.
+    /// Returns the address that is advertised to the other quorum voters.
     public HostPort quorumAdvertisedAddress() {
         return getOrElse(BrokerConfigKey.QUORUM_ADVERTISED_ADDRESS, this::quorumListenAddress);
     }
 
-    /// The members of the metadata quorum; empty when the configuration names none.
+    /// Returns the configured voters of the metadata quorum, or an empty list.
     public List<VoterConfig> quorumVoters() {
         return getOrElse(BrokerConfigKey.QUORUM_VOTERS, List::of);
     }
 
-    /// Whether the node takes no part in the metadata quorum, but is fed by it.
+    /// Returns whether the node is configured as an observer, which replicates the metadata without
+    /// voting.
     public boolean isObserver() {
         return find(BrokerConfigKey.CLUSTER_BOOTSTRAP) != null
                 && quorumVoters().stream().noneMatch(voter -> voter.nodeId() == nodeId());
     }
 
-    /// The one address of all nodes for Kafka's clients; null if they reach each node.
+    /// Returns the single address that all nodes advertise to Kafka clients, or `null` if each node
+    /// advertises its own.
     public @Nullable HostPort kafkaAdvertisedAddress() {
         return find(BrokerConfigKey.KAFKA_ADVERTISED_ADDRESS);
     }
 
-    /// Whether Kafka's clients get the topics that they ask for.
+    /// Returns whether a missing topic is created when a Kafka client requests it.
     public boolean autoCreateTopicsEnabled() {
         return get(BrokerConfigKey.AUTO_CREATE_TOPICS_ENABLE);
     }
 
-    /// Where `/metrics` is served; null for nowhere.
+    /// Returns the address that serves `/metrics`, or `null` if there is none.
     public @Nullable HostPort metricsAddress() {
         return find(BrokerConfigKey.METRICS_ADDRESS);
     }
 
-    /// Where the console is served; null where the configuration does not say.
+    /// Returns the address of the web console, or `null` if it is not configured.
     public @Nullable HostPort consoleAddress() {
         return find(BrokerConfigKey.CONSOLE_ADDRESS);
     }
 
-    /// Threads that serve partitions, at least 1.
+    /// Returns the number of threads that serve partitions, at least 1.
     public int workerThreads() {
         var threads = get(BrokerConfigKey.WORKER_THREADS);
         return threads > 0 ? threads : Runtime.getRuntime().availableProcessors();
     }
 
-    /// Listeners that are not on loopback, each as `KEY=ADDRESS`; without TLS each is a risk that
-    /// the node warns of.
+    /// Returns the listeners that are not bound to loopback, each as `KEY=ADDRESS`. The node warns
+    /// about them, because there is no TLS.
     public List<String> insecureListeners() {
         var found = new ArrayList<String>();
         for (var key :
@@ -203,7 +206,8 @@ public final class BrokerConfig {
         return List.copyOf(found);
     }
 
-    /// What the file says about dynamic keys: name to text, checked. Lowest in precedence.
+    /// Returns the validated values of the dynamic keys in the file, by name. They have the lowest
+    /// precedence.
     public Map<String, String> dynamicDefaults() {
         return dynamicDefaults;
     }
@@ -213,7 +217,7 @@ public final class BrokerConfig {
         return warnings;
     }
 
-    /// One reading: turns entries into checked values, or ends with the first problem.
+    /// Converts the entries of one file into validated values, and throws at the first problem.
     private record Reader(Map<String, ConfigFile.Entry> entries, Path file, Path base) {
 
         BrokerConfig read() {
@@ -266,7 +270,7 @@ public final class BrokerConfig {
                         key.type().parser().apply(ConfigUnit.normalize(key.name(), entry.text())));
             } catch (IllegalArgumentException e) {
                 throw new ConfigException(
-                        "%s: %s=%s: %s; it takes %s"
+                        "%s: %s=%s: %s; valid values: %s"
                                 .formatted(
                                         at(entry),
                                         key.name(),
@@ -315,8 +319,8 @@ public final class BrokerConfig {
                     NameSuggester.suggest(name, known)
                             .map(near -> "did you mean " + near + "?")
                             .orElse(
-                                    "remove the line, or see docs/configuration.md for the keys"
-                                            + " there are");
+                                    "remove the line, or see docs/reference/configuration.md for"
+                                            + " the valid keys");
             return new ConfigException(
                     "%s: unknown key %s: %s".formatted(at(entry), TextEscaper.quote(name), remedy));
         }
@@ -325,7 +329,7 @@ public final class BrokerConfig {
             var insecure = config.insecureListeners();
             if (!insecure.isEmpty() && !config.get(BrokerConfigKey.INSECURE_LISTENERS)) {
                 throw problem(
-                        "%s is not on loopback and there is no TLS yet: use 127.0.0.1, or set insecure.listeners=true on a network you trust"
+                        "%s is not a loopback address, and TLS is not supported yet: use 127.0.0.1, or set insecure.listeners=true on a trusted network"
                                 .formatted(insecure.getFirst()));
             }
             requireNonWildcard("advertised.address", config.advertisedAddress(), "clients");
@@ -340,7 +344,7 @@ public final class BrokerConfig {
             for (var voter : config.quorumVoters()) {
                 if (voter.directoryId() == null && voter.nodeId() != config.nodeId()) {
                     throw problem(
-                            "node.id=%d is not the voter that quorum.voters names (%s), and only a sole voter itself may leave out the directory id: add the one that 'weir format' printed"
+                            "node.id is %d, but the quorum.voters entry %s is for another node and has no directory ID, which only a single voter may omit for itself: add the directory ID that 'weir format' printed"
                                     .formatted(config.nodeId(), voter));
                 }
             }
@@ -356,7 +360,7 @@ public final class BrokerConfig {
             for (var directory : config.extraDataDirs()) {
                 if (!seen.add(directory)) {
                     throw problem(
-                            "data.extra.dirs names %s, which is in use already: name each directory once, and data.dir and metadata.dir not at all"
+                            "data.extra.dirs contains %s, which is already in use: list each directory once, and do not list data.dir or metadata.dir"
                                     .formatted(directory));
                 }
             }
@@ -365,7 +369,7 @@ public final class BrokerConfig {
         private void requireNonWildcard(String key, HostPort advertised, String audience) {
             if (advertised.isWildcard()) {
                 throw problem(
-                        "%s is where the node listens, and leads %s nowhere: set %s=HOST:%d, the name or address by which they reach this node"
+                        "%s is a wildcard address, which %s cannot connect to: set %s=HOST:%d, where HOST is the name or address at which they can reach this node"
                                 .formatted(advertised, audience, key, advertised.port()));
             }
         }
@@ -374,7 +378,7 @@ public final class BrokerConfig {
                 BrokerConfig config, BrokerConfigKey<Long> larger, BrokerConfigKey<Long> smaller) {
             if (config.get(larger) <= config.get(smaller)) {
                 throw problem(
-                        "%s=%d must be above %s=%d"
+                        "%s=%d must be greater than %s=%d"
                                 .formatted(
                                         larger.name(),
                                         config.get(larger),

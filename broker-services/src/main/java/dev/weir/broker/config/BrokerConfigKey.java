@@ -15,18 +15,19 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/// One key of the configuration file that holds for the life of the process.
+/// Declares one static key of a node's configuration file, with its type, default and
+/// documentation. The constants of this class are all such keys. Changing one requires a restart.
 ///
-/// The file may also set defaults for the dynamic keys (those of topics); they are listed with the
-/// metadata, because the controller checks them.
+/// The file may also set defaults for the dynamic topic keys. Those are declared in the metadata
+/// module, because the controller validates them.
 ///
-/// @param <T> what a value is read to
-/// @param name as in the file
-/// @param type how a value is read, and its range
-/// @param unit `bytes`, `ms`, ...; empty where there is none
-/// @param defaultText the value when the file has none; null for none
-/// @param requirement whether the file must have it
-/// @param doc what it does, for people; Markdown
+/// @param <T> the type of the parsed value
+/// @param name the key as written in the file
+/// @param type the parser and the valid values
+/// @param unit the unit, such as `bytes` or `ms`; empty if there is none
+/// @param defaultText the default as it would be written in the file; `null` if there is none
+/// @param requirement whether the file must set the key
+/// @param doc the description for the configuration reference, in Markdown
 public record BrokerConfigKey<T>(
         String name,
         ConfigValueType<T> type,
@@ -35,8 +36,8 @@ public record BrokerConfigKey<T>(
         Requirement requirement,
         String doc) {
 
-    /// By name, which no two keys share. What a record has by itself takes 25 ms of each start to
-    /// make.
+    /// Compares by name, which is unique. Bootstrapping the generated record methods would add 25
+    /// ms to startup.
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof BrokerConfigKey<?> key && name.equals(key.name);
@@ -47,11 +48,11 @@ public record BrokerConfigKey<T>(
         return name.hashCode();
     }
 
-    /// Whether the file must have the key.
+    /// Whether the file must set the key.
     public enum Requirement {
-        /// The node does not start without it.
+        /// The node does not start without the key.
         REQUIRED,
-        /// There is a default, or nothing happens without it.
+        /// The key has a default, or its feature is off when it is not set.
         OPTIONAL
     }
 
@@ -66,153 +67,162 @@ public record BrokerConfigKey<T>(
                     ConfigValueType.uuid(),
                     "",
                     null,
-                    "The cluster that the node belongs to: what its directories say when it is not"
-                            + " set. A directory of another cluster is refused.");
+                    "The ID of the cluster that the node belongs to. If not set, it is read from"
+                        + " the node's directories. A directory that belongs to another cluster is"
+                        + " rejected.");
     public static final BrokerConfigKey<Integer> NODE_ID =
             required(
                     "node.id",
                     ConfigValueType.integer(1, Integer.MAX_VALUE),
-                    "The node's number, unique in the cluster. A data directory of another node is"
-                            + " refused.");
+                    "The node's ID, which must be unique in the cluster. A data directory that"
+                            + " belongs to another node is rejected.");
     public static final BrokerConfigKey<String> BROKER_RACK =
             optional(
                     "broker.rack",
                     ConfigValueType.word(),
                     "",
                     null,
-                    "Where the node runs: what fails together, such as a rack or an availability"
-                            + " zone. Replicas of a partition are spread over racks, and readers"
-                            + " that say theirs are served from there.");
+                    "The node's failure domain, such as a rack or an availability zone. The"
+                        + " replicas of a partition are spread across racks, and a consumer that"
+                        + " sets its rack reads from an in-sync replica in that rack.");
     public static final BrokerConfigKey<Path> DATA_DIR =
             required(
                     "data.dir",
                     ConfigValueType.directory(),
-                    "Where partitions are stored, and what the node needs to start. Relative to the"
-                            + " directory of the configuration file.");
+                    "The primary data directory, which stores partitions and the files that the"
+                        + " node needs to start. A relative path is resolved against the directory"
+                        + " of the configuration file.");
     public static final BrokerConfigKey<List<Path>> DATA_EXTRA_DIRS =
             optional(
                     "data.extra.dirs",
                     ConfigValueType.directories(),
                     "",
                     "",
-                    "Further directories for partitions beside `data.dir`, each on a disk of its"
-                            + " own. Each partition is in one of them all; when a disk fails, the"
-                            + " node goes on with the others.");
+                    "Additional data directories for partitions, each on its own disk (JBOD)."
+                        + " Unlike Kafka's `log.dirs`, the list does not include `data.dir`. Each"
+                        + " replica is stored in one directory. If a disk fails, the node continues"
+                        + " with the other directories.");
     public static final BrokerConfigKey<Path> METADATA_DIR =
             optional(
                     "metadata.dir",
                     ConfigValueType.directory(),
                     "",
                     null,
-                    "Where the metadata log and its snapshots are stored. `metadata` in `data.dir`"
-                            + " when it is not set.");
+                    "The directory for the metadata log and its snapshots. If not set: the"
+                            + " subdirectory `metadata` of `data.dir`.");
     public static final BrokerConfigKey<HostPort> LISTEN_ADDRESS =
             optional(
                     "listen.address",
                     ConfigValueType.address(),
                     "",
                     "127.0.0.1:9400",
-                    "Where clients are served.");
+                    "The address on which the node listens for clients.");
     public static final BrokerConfigKey<HostPort> ADVERTISED_ADDRESS =
             optional(
                     "advertised.address",
                     ConfigValueType.address(),
                     "",
                     null,
-                    "The address that clients are told. `listen.address` when it is not set, which"
-                            + " it must be if that is every address of the host, 0.0.0.0 or [::].");
+                    "The address that clients use to connect to this node, as published in the"
+                            + " cluster metadata. If not set: `listen.address`. It must be set if"
+                            + " `listen.address` is a wildcard address (0.0.0.0 or [::]).");
     public static final BrokerConfigKey<HostPort> INTERNAL_LISTEN_ADDRESS =
             optional(
                     "internal.listen.address",
                     ConfigValueType.address(),
                     "",
                     "127.0.0.1:9402",
-                    "Where other nodes are served: replication, heartbeats, forwarded calls. Not"
-                            + " for clients.");
+                    "The address on which the node listens for other nodes: replication, heartbeats"
+                            + " and forwarded requests. Clients must not use it.");
     public static final BrokerConfigKey<HostPort> INTERNAL_ADVERTISED_ADDRESS =
             optional(
                     "internal.advertised.address",
                     ConfigValueType.address(),
                     "",
                     null,
-                    "The address that other nodes are told. `internal.listen.address` when it is"
-                            + " not set.");
+                    "The address that other nodes use to connect to this node. If not set:"
+                            + " `internal.listen.address`.");
     public static final BrokerConfigKey<HostPort> QUORUM_LISTEN_ADDRESS =
             optional(
                     "quorum.listen.address",
                     ConfigValueType.address(),
                     "",
                     "127.0.0.1:9401",
-                    "Where the metadata quorum's members talk to this one.");
+                    "The address on which the node listens for the other voters of the metadata"
+                            + " quorum.");
     public static final BrokerConfigKey<HostPort> QUORUM_ADVERTISED_ADDRESS =
             optional(
                     "quorum.advertised.address",
                     ConfigValueType.address(),
                     "",
                     null,
-                    "The address that the other members are told. `quorum.listen.address` when it"
-                            + " is not set.");
+                    "The address that the other voters use to connect to this node. If not set:"
+                            + " `quorum.listen.address`.");
     public static final BrokerConfigKey<List<VoterConfig>> QUORUM_VOTERS =
             optional(
                     "quorum.voters",
                     ConfigValueType.voters(),
                     "",
                     null,
-                    "The members of the metadata quorum, the same on every node. `weir format`"
-                            + " prints a node's entry; the directory id may be left out for a sole"
-                            + " voter. Read at a node's first start: later `weir cluster"
-                            + " add-voter` and `remove-voter` change them. A node that is not"
-                            + " among them waits to be added.");
+                    "The initial voters of the metadata quorum. Use the same value on every node."
+                        + " `weir format` prints a node's entry; the directory ID may be omitted if"
+                        + " there is only one voter. The list is used only at a node's first start;"
+                        + " afterwards, change the voters with `weir cluster add-voter` and `weir"
+                        + " cluster remove-voter`. A node that is not in the list waits until it is"
+                        + " added.");
     public static final BrokerConfigKey<List<HostPort>> CLUSTER_BOOTSTRAP =
             optional(
                     "cluster.bootstrap",
                     ConfigValueType.addresses(),
                     "",
                     null,
-                    "Internal addresses of some voters. A node that has them, and no entry in"
-                            + " `quorum.voters`, is a broker outside of the quorum: it begins with"
-                            + " these, and gets the metadata from whichever voter answers.");
+                    "The internal addresses of one or more voters. A node that sets this key and is"
+                        + " not in `quorum.voters` runs as an observer: a broker that does not vote"
+                        + " and receives the metadata from any available voter, starting with these"
+                        + " addresses.");
     public static final BrokerConfigKey<HostPort> METRICS_ADDRESS =
             optional(
                     "metrics.address",
                     ConfigValueType.address(),
                     "",
                     null,
-                    "Where `/metrics` is served over HTTP, in Prometheus' text format. Not served"
-                            + " when it is not set.");
+                    "The address on which `/metrics` is served over HTTP, in the Prometheus text"
+                            + " format. If not set, there is no metrics listener.");
     public static final BrokerConfigKey<Boolean> CONSOLE_ENABLE =
             optional(
                     "console.enable",
                     ConfigValueType.bool(),
                     "",
                     "true",
-                    "Whether the node serves the console, its pages for a browser.");
+                    "Whether the node serves the web console.");
     public static final BrokerConfigKey<HostPort> CONSOLE_ADDRESS =
             optional(
                     "console.address",
                     ConfigValueType.address(),
                     "",
                     null,
-                    "Where the console is served over HTTP. Not set: `127.0.0.1:9404`, and nowhere"
-                            + " if that port is taken.");
+                    "The address on which the web console is served over HTTP. If not set:"
+                        + " `127.0.0.1:9404`, and the node runs without the console if that port is"
+                        + " in use.");
     public static final BrokerConfigKey<List<String>> CONSOLE_ALLOWED_HOSTS =
             optional(
                     "console.allowed.hosts",
                     ConfigValueType.hosts(),
                     "",
                     "",
-                    "Further names by which browsers reach the console and `/metrics`, a proxy's"
-                        + " for example. The node's own addresses and `localhost` are always taken;"
-                        + " any other name is refused, so that no page of a stranger reaches the"
-                        + " console through the reader's browser.");
+                    "Additional host names under which browsers may reach the console and"
+                        + " `/metrics`, such as the name of a proxy. The node's own addresses and"
+                        + " `localhost` are always allowed. Requests for any other name are"
+                        + " rejected, so that a malicious website cannot reach the console through"
+                        + " a user's browser (DNS rebinding).");
     public static final BrokerConfigKey<Secret<URI>> SCHEMA_REGISTRY_URL =
             optional(
                     "schema.registry.url",
                     ConfigValueType.secret(ConfigValueType.httpAddress()),
                     "",
                     null,
-                    "A schema registry with Confluent's API. The console shows records that were"
-                        + " written with its schemas as JSON. The address may contain a password,"
+                    "The URL of a Confluent-compatible schema registry. The console uses it to"
+                        + " display schema-encoded records as JSON. The URL may contain a password,"
                         + " so it is never returned or logged.");
     public static final BrokerConfigKey<Boolean> KAFKA_PROTOCOL_ENABLE =
             optional(
@@ -220,26 +230,27 @@ public record BrokerConfigKey<T>(
                     ConfigValueType.bool(),
                     "",
                     "true",
-                    "Whether clients of Apache Kafka are served too, at `listen.address`.");
+                    "Whether the node accepts Kafka clients on `listen.address`, in addition to"
+                            + " gRPC clients.");
     public static final BrokerConfigKey<HostPort> KAFKA_ADVERTISED_ADDRESS =
             optional(
                     "kafka.advertised.address",
                     ConfigValueType.address(),
                     "",
                     null,
-                    "The one address by which clients of Apache Kafka reach the cluster, where they"
-                        + " cannot reach every node: a load balancer's, or a forwarded port. They"
-                        + " then see a single broker, and this node passes on what others lead. Not"
-                        + " set: they are told each node's `advertised.address`.");
+                    "A single address for the whole cluster that is advertised to Kafka clients,"
+                        + " such as a load balancer or a forwarded port. Use it when clients cannot"
+                        + " reach every node. They then see one broker, and this node forwards"
+                        + " requests for partitions that other nodes lead. If not set, each node's"
+                        + " `advertised.address` is advertised.");
     public static final BrokerConfigKey<Boolean> AUTO_CREATE_TOPICS_ENABLE =
             optional(
                     "auto.create.topics.enable",
                     ConfigValueType.bool(),
                     "",
                     "false",
-                    "Whether a client of Apache Kafka that asks this node for a topic that is not"
-                            + " there gets one, as the cluster's configuration says. `weir dev`"
-                            + " writes `true`.");
+                    "Whether this node creates a missing topic with the default settings when a"
+                            + " Kafka client requests its metadata. `weir dev` sets it to `true`.");
     public static final BrokerConfigKey<Integer> NUM_PARTITIONS =
             optional(
                     "num.partitions",
@@ -265,226 +276,236 @@ public record BrokerConfigKey<T>(
                     ConfigValueType.bool(),
                     "",
                     "false",
-                    "Allows listeners that are not on loopback, although there is neither TLS nor"
-                            + " authentication yet: whoever reaches the port may do everything.");
+                    "Allows listeners on addresses other than loopback. Weir does not support TLS"
+                        + " or authentication yet, so any client that can reach the port has full"
+                        + " access.");
     public static final BrokerConfigKey<Long> METADATA_HISTORY_MS =
             optional(
                     "metadata.history.ms",
                     ConfigValueType.longInteger(1, Long.MAX_VALUE),
                     "ms",
                     String.valueOf(DAY_MS),
-                    "How far back `cluster metadata --at` can look.");
+                    "How long the metadata history is retained. This limits how far back `weir"
+                            + " cluster metadata --at` can go.");
     public static final BrokerConfigKey<Long> METADATA_HISTORY_BYTES =
             optional(
                     "metadata.history.bytes",
                     ConfigValueType.longInteger(MIB, Long.MAX_VALUE),
                     "bytes",
                     String.valueOf(256L * MIB),
-                    "Upper bound of what that history takes on disk; the oldest goes first.");
+                    "The maximum size of the metadata history on disk. The oldest history is"
+                            + " deleted first.");
     public static final BrokerConfigKey<Long> QUORUM_ELECTION_TIMEOUT_MS =
             optional(
                     "quorum.election.timeout.ms",
                     ConfigValueType.longInteger(50, 60_000),
                     "ms",
                     "2000",
-                    "Shortest silence of its leader after which a voter asks for votes; the"
-                            + " longest is half as much again. A leader whose process ended is"
-                            + " followed at once, whatever this says.");
+                    "The minimum time without contact from the quorum leader before a voter starts"
+                        + " an election. The actual timeout is random, up to 1.5 times this value."
+                        + " If the leader's process exits, the election starts immediately.");
     public static final BrokerConfigKey<Long> BROKER_HEARTBEAT_INTERVAL_MS =
             optional(
                     "broker.heartbeat.interval.ms",
                     ConfigValueType.longInteger(10, 60_000),
                     "ms",
                     "650",
-                    "How often the node tells the controller that it is alive.");
+                    "The interval between the node's heartbeats to the controller.");
     public static final BrokerConfigKey<Long> BROKER_SESSION_TIMEOUT_MS =
             optional(
                     "broker.session.timeout.ms",
                     ConfigValueType.longInteger(100, 600_000),
                     "ms",
                     "2000",
-                    "Silence after which the controller fences the node; above the heartbeat"
-                            + " interval.");
+                    "The time without a heartbeat after which the controller fences the node. Must"
+                            + " be greater than `broker.heartbeat.interval.ms`.");
     public static final BrokerConfigKey<Long> REPLICA_LAG_TIME_MAX_MS =
             optional(
                     "replica.lag.time.max.ms",
                     ConfigValueType.longInteger(100, 3_600_000),
                     "ms",
                     "10000",
-                    "How long a follower may be behind before its leader takes it out of the ISR.");
+                    "How long a follower may lag before the leader removes it from the ISR.");
     public static final BrokerConfigKey<Long> LOG_RETENTION_CHECK_INTERVAL_MS =
             optional(
                     "log.retention.check.interval.ms",
                     ConfigValueType.longInteger(100, 24 * 3_600_000),
                     "ms",
                     "60000",
-                    "How often the node looks for segments that topics do not keep any more.");
+                    "The interval at which the node checks for log segments that have exceeded"
+                            + " their topic's retention.");
     public static final BrokerConfigKey<Long> LOG_SCRUB_BYTES_PER_SECOND =
             optional(
                     "log.scrub.bytes.per.second",
                     ConfigValueType.longInteger(0, 1L << 40),
                     "bytes/s",
                     "4194304",
-                    "How fast the node looks at records that lie still, to find and mend what its"
-                        + " disk has changed. 0: not at all; what readers find is mended all the"
-                        + " same.");
+                    "The rate at which the background scrubber reads stored records to detect and"
+                        + " repair corruption. Set to 0 to disable scrubbing. Corruption detected"
+                        + " during reads is still repaired.");
     public static final BrokerConfigKey<Long> LOG_SCRUB_INTERVAL_MS =
             optional(
                     "log.scrub.interval.ms",
                     ConfigValueType.longInteger(100, 366L * 24 * 3_600_000),
                     "ms",
                     "604800000",
-                    "Before a segment is looked at again. After a restart all are.");
+                    "The minimum time before the scrubber checks the same segment again. After a"
+                            + " restart, all segments are checked again.");
     public static final BrokerConfigKey<Long> GROUP_SESSION_TIMEOUT_MS =
             optional(
                     "group.session.timeout.ms",
                     ConfigValueType.longInteger(12_000, 600_000),
                     "ms",
                     "15000",
-                    "How long a client may be silent, answering not even its connection's pings,"
-                            + " before the connection is closed and its members' partitions go to"
-                            + " others; and how long a static member may be away. The same on every"
-                            + " node.");
+                    "How long a client may be unresponsive, including to keepalive pings, before"
+                        + " its connection is closed and the partitions of its group members are"
+                        + " reassigned. It is also how long a static member may be disconnected"
+                        + " without losing its partitions. Use the same value on every node.");
     public static final BrokerConfigKey<Integer> MESSAGE_MAX_BYTES =
             optional(
                     "message.max.bytes",
                     ConfigValueType.integer(KIB, DeprecatedKeys.BATCH_LIMIT_MAX),
                     "bytes",
                     ConfigKeys.MAX_MESSAGE_BYTES.defaultText(),
-                    "Largest record batch, all of its bytes, for topics that do not say it by"
-                            + " `max.message.bytes`.");
+                    "The maximum size of a record batch, including its header, for topics that do"
+                            + " not set `max.message.bytes`.");
     public static final BrokerConfigKey<Integer> GRPC_MAX_MESSAGE_BYTES =
             optional(
                     "grpc.max.message.bytes",
                     ConfigValueType.integer(64 * KIB, 33 * MIB),
                     "bytes",
                     String.valueOf(DeprecatedKeys.GRPC_LIMIT_DEFAULT),
-                    "Largest gRPC message that clients may send, before and after its"
-                            + " decompression. More is needed only where they send larger batches."
-                            + " If not set, a larger `message.max.bytes` raises it to that value.");
+                    "The maximum size of a gRPC message from a client, both before and after"
+                        + " decompression. Increase it only if clients send larger batches. If not"
+                        + " set, a larger `message.max.bytes` raises it to that value.");
     public static final BrokerConfigKey<Integer> MAX_CONNECTIONS =
             optional(
                     "max.connections",
                     ConfigValueType.integer(1, 1_000_000),
                     "",
                     "10000",
-                    "Client connections at a time; more are closed at once. Fewer where the process"
-                            + " may not open as many files: `ulimit -n`.");
+                    "The maximum number of client connections. Further connections are closed"
+                            + " immediately. The limit is reduced if the process's open file limit"
+                            + " (`ulimit -n`) is too low for it.");
     public static final BrokerConfigKey<Integer> CONNECTION_CALLS_MAX =
             optional(
                     "connection.calls.max",
                     ConfigValueType.integer(1, 100_000),
                     "",
                     "256",
-                    "Unfinished calls at a time on one connection.");
+                    "The maximum number of concurrent calls on one connection.");
     public static final BrokerConfigKey<Long> STREAM_IDLE_MS =
             optional(
                     "stream.idle.ms",
                     ConfigValueType.longInteger(100, DAY_MS),
                     "ms",
                     "600000",
-                    "A stream on which nothing happens for so long, and on which nothing is owed,"
-                            + " ends with `IDLE_STREAM`.");
+                    "How long a stream may have no activity and no pending responses before the"
+                            + " node closes it with `IDLE_STREAM`.");
     public static final BrokerConfigKey<Integer> STREAM_SUBSCRIPTIONS_MAX =
             optional(
                     "stream.subscriptions.max",
                     ConfigValueType.integer(1, 100_000),
                     "",
                     "10000",
-                    "Subscriptions at a time on one fetch stream.");
+                    "The maximum number of subscriptions on one fetch stream.");
     public static final BrokerConfigKey<Integer> REQUEST_PARTITIONS_MAX =
             optional(
                     "request.partitions.max",
                     ConfigValueType.integer(1, 100_000),
                     "",
                     "10000",
-                    "Partitions that one request may create or name.");
+                    "The maximum number of partitions that one request may create or refer to.");
     public static final BrokerConfigKey<Integer> IN_FLIGHT_MEMORY_PERCENT =
             optional(
                     "in.flight.memory.percent",
                     ConfigValueType.integer(1, 50),
                     "%",
                     "30",
-                    "Share of the heap for batches in flight: a third each for produce requests of"
-                        + " clients, produce requests that other nodes forward, and batches from"
-                        + " leaders. The limits for other requests and for fetch responses are"
-                        + " derived from it; see [memory](memory.md).");
+                    "The percentage of the heap for batches in flight: a third each for produce"
+                        + " requests from clients, produce requests that other nodes forward, and"
+                        + " batches replicated from leaders. The limits for other requests and for"
+                        + " fetch responses are derived from it; see [memory](memory.md).");
     public static final BrokerConfigKey<Long> PRODUCE_CREDIT_BYTES =
             optional(
                     "produce.credit.bytes",
                     ConfigValueType.longInteger(64 * KIB, 256L * MIB),
                     "bytes",
                     null,
-                    "What a produce stream may send before its first answer, and thus its largest"
-                            + " request. If not set: 4 MiB, or `grpc.max.message.bytes` if that is"
-                            + " larger.");
+                    "The flow-control credit of a produce stream: the number of bytes that a client"
+                        + " may send before it receives a response. This also limits the size of"
+                        + " one request. If not set: 4 MiB, or `grpc.max.message.bytes` if that is"
+                        + " larger.");
     public static final BrokerConfigKey<Long> FETCH_CREDIT_MAX_BYTES =
             optional(
                     "fetch.credit.max.bytes",
                     ConfigValueType.longInteger(64 * KIB, 1024L * MIB),
                     "bytes",
                     String.valueOf(64 * MIB),
-                    "Upper bound of a fetch stream's outstanding credit.");
+                    "The maximum flow-control credit of a fetch stream: the number of bytes that"
+                            + " the node may send before the client grants more.");
     public static final BrokerConfigKey<Integer> READ_MAX_BYTES =
             optional(
                     "read.max.bytes",
                     ConfigValueType.integer(KIB, 3 * MIB),
                     "bytes",
                     String.valueOf(MIB),
-                    "Largest answer of a unary read; larger wishes are cut to it.");
+                    "The maximum size of the response to a unary read. A request for more is"
+                            + " reduced to this limit.");
     public static final BrokerConfigKey<Integer> WORKER_THREADS =
             optional(
                     "worker.threads",
                     ConfigValueType.integer(0, 1024),
                     "",
                     "0",
-                    "Threads of each kind: event loops, those that serve partitions when event"
-                            + " loops do not, those that encode records, those that recover logs; 0"
-                            + " is one a core.");
+                    "The number of threads in each of these pools: network event loops, partition"
+                        + " workers, record encoders and log recovery. 0 means one thread per CPU"
+                        + " core.");
     public static final BrokerConfigKey<Integer> FLUSH_THREADS =
             optional(
                     "flush.threads",
                     ConfigValueType.integer(1, 256),
                     "",
                     "4",
-                    "Flushes of different files that run at a time.");
+                    "The maximum number of files that are flushed to disk concurrently.");
     public static final BrokerConfigKey<Long> SHUTDOWN_DRAIN_MS =
             optional(
                     "shutdown.drain.ms",
                     ConfigValueType.longInteger(0, 600_000),
                     "ms",
                     "10000",
-                    "How long a stopping node waits for others to take its leaderships over, and"
-                            + " then, once more, for the acknowledgements it owes.");
+                    "How long a node that is shutting down waits for other nodes to take over its"
+                            + " partition leaderships. It then waits up to the same time again for"
+                            + " pending acknowledgements.");
     public static final BrokerConfigKey<LoggingLevel> LOGGING_LEVEL =
             optional(
                     "logging.level",
                     ConfigValueType.choice(LoggingLevel.class),
                     "",
                     "info",
-                    "How much the node logs to its standard error.");
+                    "The level of the log messages that the node writes to standard error.");
     public static final BrokerConfigKey<Map<String, LoggingLevel>> LOGGING_LEVELS =
             optional(
                     "logging.levels",
                     ConfigValueType.levels(),
                     "",
                     "",
-                    "Levels of single loggers, for example `dev.weir.broker=debug`.");
+                    "Log levels for individual loggers, for example `dev.weir.broker=debug`.");
     public static final BrokerConfigKey<LoggingFormat> LOGGING_FORMAT =
             optional(
                     "logging.format",
                     ConfigValueType.choice(LoggingFormat.class),
                     "",
                     "text",
-                    "A line for people, or a JSON object a line. Control characters are escaped in"
-                            + " both.");
+                    "The format of log messages: `text` for human-readable lines, or `json` for one"
+                            + " JSON object per line. Control characters are escaped in both.");
 
-    /// Every static key, in the order of the documentation.
+    /// Returns all static keys, in the order of the configuration reference.
     public static List<BrokerConfigKey<?>> all() {
         return List.copyOf(ALL);
     }
 
-    /// The key of that name.
+    /// Returns the static key with the given name, if there is one.
     public static Optional<BrokerConfigKey<?>> byName(String name) {
         for (var key : ALL) {
             if (key.name().equals(name)) {

@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.config;
 
-/// The configuration cannot be used. The message is one line for the operator: file, line and key
-/// as far as they are known, the cause, and the cure. Text from the file is escaped in it.
+/// Thrown when a node's configuration is invalid or cannot be read. The message is one line for the
+/// operator, with the file, line and key where known, the cause, and the remedy. Text from the file
+/// is escaped.
 public final class ConfigException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
-    /// @param message one line, cause and cure
+    /// @param message one line with the cause and the remedy
     public ConfigException(String message) {
         super(message);
     }
 
-    /// @param message one line, cause and cure
-    /// @param cause the failure of the environment behind it
+    /// @param message one line with the cause and the remedy
+    /// @param cause the underlying I/O or parse failure
     public ConfigException(String message, Throwable cause) {
         super(message, cause);
     }

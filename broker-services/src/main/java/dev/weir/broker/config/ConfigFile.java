@@ -10,15 +10,16 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/// The text form: `key=value` lines in UTF-8, comments from `#` at a line's start, blank lines.
+/// Parses a node's configuration file: UTF-8 text with `key=value` lines, blank lines, and comment
+/// lines that start with `#`.
 ///
-/// Stricter than `java.util.Properties`, which it resembles: no escapes, no continued lines, no
-/// other separators, and a key only once, so that what an operator reads is what the node gets.
+/// The syntax is stricter than that of `java.util.Properties`, so that each line means what it
+/// appears to: there are no escapes, continuation lines, other separators or duplicate keys.
 final class ConfigFile {
 
     private static final long MAX_FILE_BYTES = 1024 * 1024;
 
-    /// Some editors begin a file with it.
+    /// Some editors write a byte order mark at the start of a file.
     private static final String BYTE_ORDER_MARK = "\uFEFF";
 
     private static final Pattern QUOTED = Pattern.compile("(['\"]).*\\1");
@@ -31,16 +32,19 @@ final class ConfigFile {
 
     private ConfigFile() {}
 
-    /// @param text the value as written, without blanks around it
-    /// @param line counted from 1
+    /// The value of one key and its location.
+    ///
+    /// @param text the value as written, without surrounding whitespace
+    /// @param line the line number, starting at 1
     record Entry(String text, int line) {}
 
-    /// Reads the file's entries in their order.
+    /// Returns the file's entries in file order.
     ///
-    /// @throws ConfigException when it cannot be read or a line is malformed
+    /// @throws ConfigException if the file cannot be read or a line is malformed
     static Map<String, Entry> read(Path file) {
         if (Files.isDirectory(file)) {
-            throw new ConfigException(location(file) + ": is a directory: name the file in it");
+            throw new ConfigException(
+                    location(file) + ": is a directory: specify the configuration file in it");
         }
         try {
             if (Files.size(file) > MAX_FILE_BYTES) {
@@ -48,13 +52,13 @@ final class ConfigFile {
                         location(file)
                                 + ": larger than "
                                 + MAX_FILE_BYTES
-                                + " bytes: name another");
+                                + " bytes: check that this is the configuration file");
             }
             return parse(Files.readString(file), file);
         } catch (CharacterCodingException e) {
             throw new ConfigException(location(file) + ": not UTF-8 text: save it as UTF-8", e);
         } catch (NoSuchFileException e) {
-            throw new ConfigException(location(file) + ": there is no such file: name another", e);
+            throw new ConfigException(location(file) + ": no such file: check the path", e);
         } catch (IOException e) {
             throw new ConfigException(
                     location(file)
@@ -79,8 +83,8 @@ final class ConfigFile {
             if (equals < 1 || OTHER_SEPARATOR.matcher(text).lookingAt()) {
                 throw new ConfigException(
                         location(file, lineNumber)
-                                + ": not a line of the form key=value: correct it, or put # before"
-                                + " it");
+                                + ": not a line of the form key=value: correct it, or comment it"
+                                + " out with #");
             }
             var key = text.substring(0, equals).strip();
             var previous = entries.get(key);
@@ -99,18 +103,16 @@ final class ConfigFile {
         return entries;
     }
 
-    /// What shells and other formats give a meaning is no part of a value that somebody means, and
-    /// a directory called `~` invites `rm -rf ~`.
+    /// Rejects quotes, `~`, variables and trailing comments. They would be taken literally, which
+    /// is never intended, and a directory named `~` invites `rm -rf ~`.
     private static void rejectShellSyntax(String value, String location) {
         if (QUOTED.matcher(value).matches()) {
             throw new ConfigException(
-                    location + ": the quotes would be part of the value: leave them out");
+                    location + ": the quotes would be part of the value: remove them");
         }
         if (SHELL_EXPANSION.matcher(value).matches()) {
             throw new ConfigException(
-                    location
-                            + ": ~ and variables are not replaced here: write out what they stand"
-                            + " for");
+                    location + ": ~ and variables are not expanded: write out the full value");
         }
         if (TRAILING_COMMENT.matcher(value).matches()) {
             throw new ConfigException(

@@ -17,12 +17,13 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// How the text of a value is read, and which values there are.
+/// The type of a configuration value: a parser that validates the text, and a description of the
+/// valid values.
 ///
-/// @param <T> what it is read to
-/// @param name for the documentation: `int`, `address`, ...
-/// @param range the values there are, for people
-/// @param parser text to value; throws [IllegalArgumentException] with the reason
+/// @param <T> the type of the parsed value
+/// @param name the type's name in the documentation, such as `int` or `address`
+/// @param range a human-readable description of the valid values
+/// @param parser parses a value; throws [IllegalArgumentException] with the reason if it is invalid
 public record ConfigValueType<T>(String name, String range, Function<String, T> parser) {
 
     private static final String SECRET = "secret";
@@ -34,7 +35,7 @@ public record ConfigValueType<T>(String name, String range, Function<String, T> 
     private static final Pattern UUID_TEXT =
             Pattern.compile("[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}");
 
-    /// Whether values of this type are [Secret]s, which are never returned or logged.
+    /// Returns whether values of this type are [Secret]s, which are never returned or logged.
     public boolean isSecret() {
         return name.equals(SECRET);
     }
@@ -54,14 +55,12 @@ public record ConfigValueType<T>(String name, String range, Function<String, T> 
                 });
     }
 
-    /// @param min inclusive
-    /// @param max inclusive
+    /// Returns the type of an `int` from `min` to `max`, both inclusive.
     static ConfigValueType<Integer> integer(int min, int max) {
         return new ConfigValueType<>("int", range(min, max), text -> (int) number(text, min, max));
     }
 
-    /// @param min inclusive
-    /// @param max inclusive
+    /// Returns the type of a `long` from `min` to `max`, both inclusive.
     static ConfigValueType<Long> longInteger(long min, long max) {
         return new ConfigValueType<>("long", range(min, max), text -> number(text, min, max));
     }
@@ -102,7 +101,7 @@ public record ConfigValueType<T>(String name, String range, Function<String, T> 
                 ConfigValueType::parseVoters);
     }
 
-    /// Of an HTTP server, with or without a path.
+    /// Returns the type of an HTTP or HTTPS URL, with or without a path.
     static ConfigValueType<URI> httpAddress() {
         var range = "`http://HOST:PORT` or `https://USER:PASSWORD@HOST/PATH`";
         return new ConfigValueType<>(
@@ -117,7 +116,7 @@ public record ConfigValueType<T>(String name, String range, Function<String, T> 
     }
 
     static ConfigValueType<String> word() {
-        var range = "1 to 255 visible ASCII characters, no blanks";
+        var range = "1 to 255 printable ASCII characters without spaces";
         return new ConfigValueType<>(
                 "string",
                 range,
@@ -129,11 +128,11 @@ public record ConfigValueType<T>(String name, String range, Function<String, T> 
                 });
     }
 
-    /// Names of hosts, without ports, separated by commas.
+    /// Returns the type of a comma-separated list of host names without ports.
     static ConfigValueType<List<String>> hosts() {
         return new ConfigValueType<>(
                 "list",
-                "names of hosts, separated by commas",
+                "host names, separated by commas",
                 text ->
                         items(text).stream()
                                 .map(host -> new HostPort(host, 1).host().toLowerCase(Locale.ROOT))
@@ -182,7 +181,7 @@ public record ConfigValueType<T>(String name, String range, Function<String, T> 
                 });
     }
 
-    /// `NAME=LEVEL` pairs, separated by commas.
+    /// Returns the type of a comma-separated list of `LOGGER=LEVEL` pairs.
     static ConfigValueType<Map<String, LoggingLevel>> levels() {
         var level = choice(LoggingLevel.class);
         return new ConfigValueType<>(
@@ -209,12 +208,12 @@ public record ConfigValueType<T>(String name, String range, Function<String, T> 
         for (var item : items(text)) {
             var voter = VoterConfig.parse(item);
             if (!ids.add(voter.nodeId())) {
-                throw new IllegalArgumentException("node " + voter.nodeId() + " is named twice");
+                throw new IllegalArgumentException("node " + voter.nodeId() + " is listed twice");
             }
             voters.add(voter);
         }
         if (voters.isEmpty()) {
-            throw new IllegalArgumentException("it names no voter");
+            throw new IllegalArgumentException("the list of voters is empty");
         }
         for (var voter : voters) {
             if (voter.directoryId() == null && voters.size() > 1) {

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/// The keys of topics, brokers and the cluster as the file's reader needs them: the list itself is
-/// the metadata's.
+/// Adapts the metadata module's list of dynamic keys (topic, broker and cluster settings) for
+/// validating the configuration file and generating its documentation.
 final class DynamicConfigKeys {
 
     private DynamicConfigKeys() {}
@@ -22,17 +22,17 @@ final class DynamicConfigKeys {
         return ConfigKeys.key(name).isPresent();
     }
 
-    /// Why the file cannot say this; empty when it can.
+    /// Returns the reason why the file cannot set this key to this value, or empty if it can.
     static Optional<String> problem(String name, String text) {
         return ConfigKeys.validate(ConfigKey.Level.FILE, name, text);
     }
 
-    /// The keys as a Markdown table.
+    /// Returns the keys as a Markdown table.
     static String table() {
         var table =
                 new StringBuilder(
                         """
-                        | key | unit | default | values | set for | what it does |
+                        | key | unit | default | values | scope | description |
                         |---|---|---|---|---|---|
                         """);
         for (var key : ConfigKeys.all()) {

@@ -4,31 +4,33 @@ package dev.weir.broker.config;
 import java.net.InetSocketAddress;
 import java.util.Locale;
 
-/// A TCP address as it is written in configuration: `HOST:PORT`, an IPv6 host in brackets.
+/// A TCP address from the configuration, in the form `HOST:PORT`, with an IPv6 host in brackets.
 ///
-/// @param host name or address, without brackets
-/// @param port 1 to 65535
+/// @param host a host name or IP address, without brackets
+/// @param port from 1 to 65535
 public record HostPort(String host, int port) {
 
     private static final int MAX_PORT = 65_535;
     private static final int MAX_HOST_LENGTH = 253;
 
-    /// Refuses what no socket can be bound to.
+    /// Validates the host and port.
+    ///
+    /// @throws IllegalArgumentException if either is invalid
     public HostPort {
         if (host.isEmpty() || host.length() > MAX_HOST_LENGTH) {
             throw new IllegalArgumentException("the host is empty or too long");
         }
         if (!host.chars().allMatch(HostPort::isHostCharacter)) {
-            throw new IllegalArgumentException("the host has a character that no host has");
+            throw new IllegalArgumentException("the host contains an invalid character");
         }
         if (port < 1 || port > MAX_PORT) {
             throw new IllegalArgumentException("the port is not in 1.." + MAX_PORT);
         }
     }
 
-    /// Reads `HOST:PORT` or `[IPV6]:PORT`.
+    /// Parses `HOST:PORT` or `[IPV6]:PORT`.
     ///
-    /// @throws IllegalArgumentException with the reason, when it is neither
+    /// @throws IllegalArgumentException with the reason, if the text is invalid
     public static HostPort parse(String text) {
         var colon = text.lastIndexOf(':');
         if (colon < 0) {
@@ -60,8 +62,8 @@ public record HostPort(String host, int port) {
                 || c == '%';
     }
 
-    /// Whether the host is written as a loopback address or `localhost`. A name is not resolved:
-    /// what a resolver answers tomorrow is no reason to run without TLS today.
+    /// Returns whether the host is a literal loopback address or `localhost`. Other names are not
+    /// resolved: their addresses can change, so they cannot justify running without TLS.
     public boolean isLoopback() {
         var lower = host.toLowerCase(Locale.ROOT);
         return lower.equals("localhost")
@@ -69,17 +71,17 @@ public record HostPort(String host, int port) {
                 || lower.matches("127\\.\\d{1,3}\\.\\d{1,3}\\.\\d{1,3}");
     }
 
-    /// Whether the host stands for every address of the machine: to listen there, not to be found.
+    /// Returns whether the host is a wildcard address, which can be listened on but not advertised.
     public boolean isWildcard() {
         return host.matches("0+(\\.0+){0,3}|(?=.*:)[0:]+");
     }
 
-    /// The address, resolved now.
+    /// Resolves the host and returns the socket address. May block on DNS.
     public InetSocketAddress toSocketAddress() {
         return new InetSocketAddress(host, port);
     }
 
-    /// As [#parse] reads it.
+    /// Returns the address in the format that [#parse] accepts.
     @Override
     public String toString() {
         return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.config;
 
-/// How a log line is written.
+/// The output format of a node's log messages (`logging.format`).
 public enum LoggingFormat {
-    /// One line for people.
+    /// Human-readable lines.
     TEXT,
-    /// One JSON object a line.
+    /// One JSON object per line.
     JSON
 }

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.config;
 
-/// How much is logged; each level includes those before it.
+/// The verbosity of a node's log messages (`logging.level`). Each level includes the preceding
+/// ones.
 public enum LoggingLevel {
-    /// Nothing.
+    /// No messages.
     OFF,
-    /// An operator must act.
+    /// Failures that need an operator's action.
     ERROR,
-    /// Degraded; recovers by itself.
+    /// Degraded conditions from which the node can recover automatically.
     WARN,
-    /// A state changed.
+    /// State changes.
     INFO,
-    /// What a request did.
+    /// Details of individual requests.
     DEBUG,
-    /// Everything.
+    /// All messages.
     TRACE
 }

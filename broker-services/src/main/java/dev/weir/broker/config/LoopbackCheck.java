@@ -12,7 +12,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// Detects loopback addresses on a node whose peers run on other machines and could not reach it.
+/// A startup check that detects when a node listens on or advertises a loopback address although
+/// its peers run on other machines and could not reach it.
 ///
 /// The peers are the other entries of `quorum.voters` and those of `cluster.bootstrap`. Their names
 /// are resolved only if one of this node's addresses is on loopback.
@@ -90,8 +91,8 @@ public final class LoopbackCheck {
                 .findFirst();
     }
 
-    /// Whether an address belongs to another machine. False for a name that does not resolve,
-    /// because it may be this machine's. May block on DNS.
+    /// Returns whether an address belongs to another machine. Returns `false` for a name that does
+    /// not resolve, because it may be this machine's. May block on DNS.
     public static boolean isRemote(HostPort peer) {
         if (peer.isLoopback()) {
             return false;

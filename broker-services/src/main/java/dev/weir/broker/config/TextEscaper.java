@@ -3,16 +3,17 @@ package dev.weir.broker.config;
 
 import java.util.HexFormat;
 
-/// Makes text from outside safe to print: no control character reaches a terminal or breaks a line.
+/// Escapes control characters in untrusted text, so that it cannot manipulate a terminal or split a
+/// log line.
 public final class TextEscaper {
 
     private static final int MAX_QUOTED_CHARS = 300;
 
     private TextEscaper() {}
 
-    /// The text with control and format characters (bidirectional overrides are such), line
-    /// separators, unassigned and private characters as `\n`, `\r`, `\t` or a backslash, `u` and
-    /// four hexadecimal digits; unchanged when there are none.
+    /// Escapes control characters, format characters (including bidirectional overrides), line
+    /// separators, and unassigned and private-use characters. Each becomes `\n`, `\r`, `\t`, or a
+    /// backslash followed by `u` and four hexadecimal digits.
     public static String controls(String text) {
         for (var i = 0; i < text.length(); i++) {
             if (isUnsafe(text.charAt(i))) {
@@ -22,7 +23,8 @@ public final class TextEscaper {
         return text;
     }
 
-    /// [#controls] in single quotes, cut to 300 characters: for text in error messages.
+    /// Truncates text to 300 characters, escapes it with [#controls] and encloses it in single
+    /// quotes, for use in error messages.
     public static String quote(String text) {
         var truncated =
                 text.length() > MAX_QUOTED_CHARS
@@ -31,7 +33,8 @@ public final class TextEscaper {
         return "'" + controls(truncated) + "'";
     }
 
-    /// The text as the inside of a JSON string; what [#controls] escapes is escaped here too.
+    /// Escapes text for use inside a JSON string, including every character that [#controls]
+    /// escapes.
     public static String json(String text) {
         var out = new StringBuilder(text.length() + 16);
         for (var i = 0; i < text.length(); i++) {
@@ -50,7 +53,8 @@ public final class TextEscaper {
 
     private static void appendJson(StringBuilder out, char c) {
         if (isUnsafe(c) || Character.isSurrogate(c)) {
-            // A lone surrogate has no UTF-8 form; a pair escaped by halves is valid JSON.
+            // A lone surrogate has no UTF-8 encoding, and a pair is valid JSON when both halves are
+            // escaped.
             out.append("\\u").append(HexFormat.of().toHexDigits(c));
         } else {
             out.append(c);

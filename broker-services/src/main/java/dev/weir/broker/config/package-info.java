@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/// What a node is told in its configuration file: the typed list of keys, the strict reader, and
-/// the page that documents them (`docs/configuration.md` is generated from here).
+/// A node's static configuration. [BrokerConfigKey] declares the typed keys, [ConfigFile] parses
+/// the file, and [BrokerConfig] validates and holds the values. `docs/reference/configuration.md`
+/// is generated from the key declarations.
 ///
-/// Holds no state: a [dev.weir.broker.config.BrokerConfig] is immutable. Must not see gRPC, the log
-/// engine or the partitions; of the metadata module it sees the list of dynamic keys only.
+/// This package has no mutable state. It must not depend on gRPC, the log engine or partitions, and
+/// uses only the list of dynamic keys from the metadata module.
 @NullMarked
 package dev.weir.broker.config;
 

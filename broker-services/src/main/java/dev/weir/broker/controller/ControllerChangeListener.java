@@ -5,16 +5,16 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.watch.ImageListener;
 
-/// Sees in the images that another controller took over, which is the earliest sign of it on a node
-/// that has no part in the election.
+/// Runs a callback when a metadata image shows that a new controller has become active. On a node
+/// that does not vote, this is the earliest sign of a controller failover.
 ///
-/// **Threading:** the apply thread.
+/// Not thread-safe: called on the thread that applies metadata.
 public final class ControllerChangeListener implements ImageListener {
 
     private final Runnable onChange;
     private long activationId = -1;
 
-    /// @param onChange only enqueues
+    /// @param onChange must not block; it should only enqueue work
     public ControllerChangeListener(Runnable onChange) {
         this.onChange = onChange;
     }

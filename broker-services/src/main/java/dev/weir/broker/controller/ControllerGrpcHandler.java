@@ -33,10 +33,11 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.function.Supplier;
 
-/// `weir.internal.v1.ControllerService`: this node's controller for the other nodes. It answers for
-/// itself only, and never asks on.
+/// Implements `weir.internal.v1.ControllerService`, which receives commands and heartbeats from
+/// other nodes for this node's controller. If this node is not the quorum leader, it responds with
+/// a leader hint and never forwards the request.
 ///
-/// **Threading:** event loops; nothing blocks.
+/// Runs on event loops and does not block.
 public final class ControllerGrpcHandler extends ControllerServiceGrpc.ControllerServiceImplBase {
 
     private static final Logger LOG = LoggerFactory.getLogger(ControllerGrpcHandler.class);
@@ -46,9 +47,9 @@ public final class ControllerGrpcHandler extends ControllerServiceGrpc.Controlle
     private final ControllerGateway controller;
     private final Supplier<OptionalInt> leader;
 
-    /// @param nodeId this node
+    /// @param nodeId the ID of this node
     /// @param controller this node's own controller
-    /// @param leader the quorum's leader as this node believes
+    /// @param leader the quorum leader according to this node
     public ControllerGrpcHandler(
             int nodeId, ControllerGateway controller, Supplier<OptionalInt> leader) {
         this.nodeId = nodeId;
@@ -78,7 +79,11 @@ public final class ControllerGrpcHandler extends ControllerServiceGrpc.Controlle
 
     private static void requireTimeout(SubmitRequest request) {
         if (request.getTimeoutMs() < 1 || request.getTimeoutMs() > MAX_TIMEOUT_MS) {
-            throw new IllegalArgumentException("timeout_ms " + request.getTimeoutMs());
+            throw new IllegalArgumentException(
+                    "timeout_ms must be between 1 and "
+                            + MAX_TIMEOUT_MS
+                            + ", but is "
+                            + request.getTimeoutMs());
         }
     }
 
@@ -91,12 +96,13 @@ public final class ControllerGrpcHandler extends ControllerServiceGrpc.Controlle
         responseObserver.onCompleted();
     }
 
-    /// Commands come from nodes only, so one that is not understood is of another version.
+    /// Only nodes send commands, so a command that cannot be decoded indicates a different Weir
+    /// version.
     private Status unknownCommandStatus(IllegalArgumentException e) {
         return Status.UNIMPLEMENTED.withDescription(
                 "node "
                         + nodeId
-                        + " runs another version of Weir and does not know the command: "
+                        + " runs a different version of Weir and does not support the command: "
                         + e.getMessage());
     }
 
@@ -115,7 +121,7 @@ public final class ControllerGrpcHandler extends ControllerServiceGrpc.Controlle
         return new SessionStream((ServerCallStreamObserver<SessionResponse>) responseObserver);
     }
 
-    /// One broker's stream. gRPC calls it one message at a time.
+    /// The heartbeat stream of one broker. gRPC delivers its messages one at a time.
     private final class SessionStream implements StreamObserver<SessionRequest> {
 
         private final ServerCallStreamObserver<SessionResponse> responseObserver;
@@ -140,7 +146,7 @@ public final class ControllerGrpcHandler extends ControllerServiceGrpc.Controlle
                                     MetadataProtoConverter.id(request.getOpen().getIncarnation()));
                     case HEARTBEAT -> onHeartbeat(request.getHeartbeat());
                     case MESSAGE_NOT_SET ->
-                            throw new IllegalArgumentException("an empty session message");
+                            throw new IllegalArgumentException("received an empty session message");
                 }
             } catch (IllegalArgumentException | MalformedMetadataException e) {
                 end();
@@ -150,7 +156,7 @@ public final class ControllerGrpcHandler extends ControllerServiceGrpc.Controlle
 
         private void open(int broker, UUID incarnation) {
             if (session != null) {
-                throw new IllegalArgumentException("a session opened twice");
+                throw new IllegalArgumentException("the broker session is already open");
             }
             if (redirectIfNotLeader()) {
                 return;
@@ -164,7 +170,8 @@ public final class ControllerGrpcHandler extends ControllerServiceGrpc.Controlle
 
         private void onHeartbeat(BrokerHeartbeat heartbeat) {
             if (session == null) {
-                throw new IllegalArgumentException("a heartbeat before its session");
+                throw new IllegalArgumentException(
+                        "received a heartbeat before the broker session was opened");
             }
             if (!redirectIfNotLeader()) {
                 session.heartbeat(
@@ -172,10 +179,11 @@ public final class ControllerGrpcHandler extends ControllerServiceGrpc.Controlle
                                 MetadataProtoConverter.nonNegative(
                                         heartbeat.getMetadataOffset(), "metadata offset"),
                                 MetadataProtoConverter.nonNegative(
-                                        heartbeat.getOldestWorkMs(), "work age"),
+                                        heartbeat.getOldestWorkMs(), "oldest work age"),
                                 heartbeat.getClockUnreliable(),
                                 MetadataProtoConverter.nonNegative(
-                                        heartbeat.getStalledConnectionMs(), "deaf time"),
+                                        heartbeat.getStalledConnectionMs(),
+                                        "stalled connection time"),
                                 switch (heartbeat.getGcPressure()) {
                                     case GC_PRESSURE_NORMAL -> GcPressure.NORMAL;
                                     case GC_PRESSURE_ELEVATED, UNRECOGNIZED -> GcPressure.ELEVATED;
@@ -199,7 +207,7 @@ public final class ControllerGrpcHandler extends ControllerServiceGrpc.Controlle
 
         @Override
         public void onError(Throwable failure) {
-            LOG.debug("a broker's stream broke", failure);
+            LOG.debug("A broker's heartbeat stream failed", failure);
             end();
         }
 

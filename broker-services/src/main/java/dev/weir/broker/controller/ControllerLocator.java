@@ -15,18 +15,18 @@ import java.util.function.IntFunction;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
-/// What a node knows of the way to the active controller. All of it may be asked by any thread, and
-/// none of it blocks.
+/// Provides what a node needs to find and reach the active controller: the current quorum leader,
+/// the voters, and gRPC channels to them. All functions are thread-safe and do not block.
 ///
-/// @param nodeId this node
-/// @param local this node's own controller; null on a node that does not vote
-/// @param leader the quorum's leader as this node believes; may be this node
-/// @param voters who votes in the quorum, as this node knows; empty on a node that does not vote
-/// @param commandChannels the connection for commands to a node's internal listener; null while
-///   nobody knows where that is
-/// @param heartbeatChannels the connection for heartbeats, likewise: it works while disks hold up
-///   others
-/// @param imageAtLeast this node's image, once it is that new
+/// @param nodeId the ID of this node
+/// @param local this node's own controller; `null` on a node that does not vote
+/// @param leader the quorum leader according to this node; may be this node
+/// @param voters the IDs of the known voters; empty on a node that does not vote
+/// @param commandChannels returns the channel for commands to a node's internal listener, or `null`
+///   if its address is unknown
+/// @param heartbeatChannels like `commandChannels`, but a separate channel for heartbeats, which
+///   keeps working while slow disks delay other traffic
+/// @param imageAtLeast returns this node's metadata image once it has reached the given offset
 public record ControllerLocator(
         int nodeId,
         @Nullable ControllerGateway local,
@@ -36,18 +36,18 @@ public record ControllerLocator(
         IntFunction<@Nullable Channel> heartbeatChannels,
         LongFunction<CompletionStage<ClusterImage>> imageAtLeast) {
 
-    /// Whether the controller of `voterId` runs in this process. Equal node ids are not enough: a
-    /// broker outside the quorum may have been given the id of a voter by mistake.
+    /// Returns whether the controller of `voterId` runs in this process. Equal node IDs are not
+    /// enough: a broker outside the quorum may have been given the ID of a voter by mistake.
     boolean isLocal(int voterId) {
         return local != null && voterId == nodeId;
     }
 
-    /// Where to send heartbeats: the leader that this node believes in, else each other voter in
-    /// turn, who may know one. A voter whose disk hangs hears of no new leader by itself, as it
-    /// cannot write down that there was an election.
+    /// Returns the node to send heartbeats to: the known leader, or else each other voter in turn,
+    /// which may return a leader hint. A voter with a hung disk cannot learn of a new leader
+    /// itself, because it cannot persist the new term.
     ///
-    /// @param attempt how often it asked in vain
-    /// @return empty if there is nobody to ask
+    /// @param attempt the number of earlier attempts, which selects the voter
+    /// @return empty if there is no known leader and no other voter
     OptionalInt leaderOrVoter(long attempt) {
         var knownLeader = leader.get();
         if (knownLeader.isPresent()) {

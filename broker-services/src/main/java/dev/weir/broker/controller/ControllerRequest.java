@@ -30,27 +30,27 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// One command's way to the controller: tried here or there until it is answered, or may have been
-/// carried out, or its time is over.
+/// Sends one command to the active controller, following redirects and retrying until it gets a
+/// response or the timeout expires.
 ///
-/// What certainly changed nothing is repeated; what may have is not, except for questions that do
-/// no harm when asked twice.
+/// A command is retried only if the previous attempt certainly had no effect, or if the command is
+/// idempotent.
 ///
-/// **Threading:** one attempt at a time; each step runs on the thread that ended the last one.
+/// Not thread-safe: one attempt runs at a time, on the thread that completed the previous one.
 final class ControllerRequest {
 
-    /// Pauses double up to the second of these. The first one is short: a node that starts, and one
-    /// whose controller died, wait for a controller that is about to be there.
+    /// The initial backoff, which doubles up to [#MAX_BACKOFF_MS]. It is short because a controller
+    /// is usually about to become active, during startup or after a failover.
     private static final int MIN_BACKOFF_MS = 8;
 
     private static final int MAX_BACKOFF_MS = 100;
 
-    /// Hints followed in a row without a pause: two nodes may each believe in the other.
+    /// The number of consecutive leader hints that are followed without a backoff. Two nodes may
+    /// redirect to each other.
     private static final int MAX_REDIRECTS = 3;
 
-    /// How often a repeatable command checks whether the node that it waits for is still the
-    /// leader. A slow leader is given all the time: a new attempt would only queue behind the
-    /// first.
+    /// How often an idempotent command checks whether its target is still the leader. A slow leader
+    /// gets the full timeout, because a new attempt would only queue behind the first.
     private static final long LEADER_CHECK_MS = 500;
 
     private final ControllerLocator locator;
@@ -145,6 +145,8 @@ final class ControllerRequest {
         }
     }
 
+    /// Periodically checks the leader, and cancels the call once another node has become leader.
+    ///
     /// @param knownLeader this node's view at the start of the call, which a hint may have
     ///   overruled
     private void cancelIfLeaderChanges(
@@ -183,18 +185,18 @@ final class ControllerRequest {
                     0);
         }
         return sendTracker.isSent
-                ? new CommandOutcome.Unknown("the controller's answer was lost: " + status)
+                ? new CommandOutcome.Unknown("the controller's response was lost: " + status)
                 : new CommandOutcome.NotController(OptionalInt.empty());
     }
 
     private static CommandOutcome decodeOutcome(@Nullable SubmitResponse response) {
         try {
             return response == null
-                    ? new CommandOutcome.Unknown("the controller gave no answer")
+                    ? new CommandOutcome.Unknown("the controller sent no response")
                     : CommandOutcomeCodec.decode(response.getOutcome());
         } catch (IllegalArgumentException e) {
             return new CommandOutcome.Unknown(
-                    "the controller's answer is not understood: " + e.getMessage());
+                    "the controller's response could not be decoded: " + e.getMessage());
         }
     }
 
@@ -220,8 +222,8 @@ final class ControllerRequest {
         }
     }
 
-    /// The answer promises that this node's image shows the effect. Where the image is late, the
-    /// commit is true all the same, and is told when the caller's time is over.
+    /// Completes the request once this node's image includes the change. If the image lags, the
+    /// commit is still reported, when the deadline expires.
     private void onCommitted(OptionalInt target, CommandOutcome.Committed committed) {
         if (target.isPresent() && locator.isLocal(target.getAsInt())) {
             result.complete(committed);
@@ -238,7 +240,7 @@ final class ControllerRequest {
 
     private void retry(CommandOutcome lastOutcome) {
         redirects = 0;
-        // Spread, so that nodes that were cut off together do not return together.
+        // Add jitter, so that nodes that were disconnected together do not retry together.
         long waitMs = ThreadLocalRandom.current().nextLong(backoffMs / 2, backoffMs + 1L);
         backoffMs = Math.min(MAX_BACKOFF_MS, 2 * backoffMs);
         if (remainingMs() <= waitMs) {
@@ -258,7 +260,8 @@ final class ControllerRequest {
         return TimeUnit.NANOSECONDS.toMillis(deadlineNs - System.nanoTime());
     }
 
-    /// Whether a call got as far as the wire: one that did not has certainly changed nothing.
+    /// Records whether a call's headers were sent. If they were not, the call certainly had no
+    /// effect.
     private static final class SendTracker extends ClientStreamTracer.Factory {
 
         private volatile boolean isSent;

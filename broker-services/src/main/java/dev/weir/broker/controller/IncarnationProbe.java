@@ -22,14 +22,14 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/// Both sides of `weir.internal.v1.IdentityService`: reports this process's incarnation to other
-/// nodes, and asks for theirs on behalf of the controller. Thread-safe.
+/// Lets the controller check which broker process (incarnation) is running at an address. It
+/// implements both the server and the client of `weir.internal.v1.IdentityService`. Thread-safe.
 public final class IncarnationProbe extends IdentityServiceGrpc.IdentityServiceImplBase
         implements IdentityProbe {
 
     private static final Logger LOG = LoggerFactory.getLogger(IncarnationProbe.class);
 
-    /// Below the time for which a broker waits for the response to its registration.
+    /// Shorter than a broker's timeout for its registration request.
     private static final long TIMEOUT_MS = 2_000;
 
     private final UUID incarnation;

@@ -33,41 +33,42 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/// Keeps a feed of the metadata up: from one voter after the other until one has a leader, and from
-/// the next when it ends. It goes on after the last offset seen, and never back.
+/// Streams metadata updates from a quorum voter to an observer (a broker that does not vote). It
+/// switches to the next voter when the stream ends, stalls, or its voter has no leader, and always
+/// resumes after the last offset received.
 ///
-/// **Threading:** state belongs to one thread of its own, on which images are published too.
+/// State is confined to a dedicated thread, which also publishes the images.
 final class MetadataFeedClient implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(MetadataFeedClient.class);
 
-    /// Between two voters while none feeds.
+    /// The delay before trying the next voter after a failed attempt.
     private static final long RETRY_MS = 100;
 
-    /// How long a voter may have no leader before another one is asked.
+    /// How long a voter may report no leader before the next one is tried.
     private static final long LEADERLESS_TIMEOUT_MS = 1_500;
 
-    /// How long a voter may say nothing before another one is asked.
+    /// How long a voter may send nothing before the next one is tried.
     private static final long IDLE_TIMEOUT_MS = 3 * MetadataFeedStream.KEEPALIVE_INTERVAL_MS;
 
     private static final long WARN_INTERVAL_NS = TimeUnit.MINUTES.toNanos(1);
 
-    /// Messages on their way to this thread.
+    /// The maximum number of messages that are queued for the feed thread.
     private static final int WINDOW = 16;
 
-    /// Who is told.
+    /// Receives the feed's updates on the feed thread.
     interface Receiver {
 
-        /// The newest image, to know what a change changes.
+        /// Returns the latest image, to which the next change is applied.
         ClusterImage image();
 
-        /// A whole image, never older than the last.
+        /// Called with a full image, which is never older than the previous one.
         void onImage(ClusterImage image);
 
-        /// The next image.
+        /// Called with the image that results from a change.
         void onChange(ClusterImage image, ImageDelta delta);
 
-        /// What the voter knows about the quorum.
+        /// Called with the voter's view of the quorum.
         void onQuorum(QuorumView view);
     }
 
@@ -82,8 +83,8 @@ final class MetadataFeedClient implements AutoCloseable {
     private int attempts;
     private boolean isClosed;
 
-    /// @param bootstrap internal addresses of nodes, to begin with
-    /// @param channelFactory opens a connection for its caller alone
+    /// @param bootstrap the internal addresses to try first
+    /// @param channelFactory opens a new channel, which this class shuts down
     MetadataFeedClient(
             int nodeId,
             List<Endpoint> bootstrap,
@@ -104,12 +105,12 @@ final class MetadataFeedClient implements AutoCloseable {
                 PeriodicTask.start(
                         executor,
                         MetadataFeedStream.KEEPALIVE_INTERVAL_MS,
-                        "the metadata feed is watched over",
+                        "metadata feed liveness check",
                         this::disconnectIfUnresponsive,
                         this::onStepFailed);
     }
 
-    /// A process that is stopped keeps its connections.
+    /// Closes a feed that has been idle for too long. A frozen process keeps its connections open.
     private void disconnectIfUnresponsive() {
         var current = feed;
         if (current == null) {
@@ -120,18 +121,19 @@ final class MetadataFeedClient implements AutoCloseable {
         }
         if (System.nanoTime() - current.lastReceivedAtNs
                 > TimeUnit.MILLISECONDS.toNanos(IDLE_TIMEOUT_MS)) {
-            onFeedEnded(current, "it says nothing");
+            onFeedEnded(current, "no message received for " + IDLE_TIMEOUT_MS + " ms");
         }
     }
 
-    /// The voter that feeds now, for questions about the past; null while there is none. Any
-    /// thread.
+    /// Returns the channel to the current voter for metadata history requests, or `null` if there
+    /// is none. Thread-safe.
     @Nullable ManagedChannel channel() {
         var current = feed;
         return current == null ? null : current.channel;
     }
 
-    /// Voters that the image knows an address of, then the configured addresses.
+    /// Returns the addresses of the voters that are registered in the image, followed by the
+    /// bootstrap addresses.
     private List<Endpoint> candidates() {
         var candidates = new LinkedHashSet<Endpoint>();
         for (var voter : view.getVotersList()) {
@@ -174,20 +176,20 @@ final class MetadataFeedClient implements AutoCloseable {
         feed = null;
         endedFeed.channel.shutdownNow();
         if (endedFeed.hasReceivedImage) {
-            LOG.info("the metadata feed of {} ended: {}", endedFeed.address, reason);
+            LOG.info("The metadata feed from {} ended: {}", endedFeed.address, reason);
         } else {
             warnRateLimited(endedFeed.address, reason);
         }
         schedule(this::connect, backoffMs);
     }
 
-    /// Says why a voter does not feed: once, and then each minute, however often it is asked.
+    /// Logs why a voter could not be used, at most once per minute for each address.
     private void warnRateLimited(Endpoint address, String reason) {
         long nowNs = System.nanoTime();
         var warnedAtNs = lastWarnedAtNs.get(address);
         if (warnedAtNs == null || nowNs - warnedAtNs >= WARN_INTERVAL_NS) {
             lastWarnedAtNs.put(address, nowNs);
-            LOG.warn("no metadata from {}: {}", address, reason);
+            LOG.warn("Cannot receive metadata from {}: {}", address, reason);
         }
     }
 
@@ -195,7 +197,7 @@ final class MetadataFeedClient implements AutoCloseable {
         try {
             var _ = executor.schedule(() -> runGuarded(task), delayMs, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
-            LOG.debug("the metadata feed is not opened again: the node stops", e);
+            LOG.debug("Dropped a metadata feed task because the node is shutting down", e);
         }
     }
 
@@ -203,17 +205,17 @@ final class MetadataFeedClient implements AutoCloseable {
         try {
             task.run();
         } catch (RuntimeException | Error e) {
-            LOG.error("A step of the metadata feed failed", e);
+            LOG.error("Failed to process the metadata feed", e);
             onStepFailed(e);
         }
     }
 
-    /// A feed of which a step failed may lack a change, and is asked for one message less from then
-    /// on: it ends, and another one is opened.
+    /// Reopens the feed after an internal error. The old stream may have missed a change, and its
+    /// flow-control window would be one message smaller.
     private void onStepFailed(Throwable failure) {
         var current = feed;
         if (current != null) {
-            onFeedEnded(current, "a step failed: " + failure, RETRY_MS);
+            onFeedEnded(current, "internal error: " + failure, RETRY_MS);
         } else {
             schedule(this::connect, RETRY_MS);
         }
@@ -235,7 +237,7 @@ final class MetadataFeedClient implements AutoCloseable {
         executor.shutdown();
         try {
             if (!executor.awaitTermination(5, TimeUnit.SECONDS)) {
-                LOG.warn("the thread of the metadata feed did not end");
+                LOG.warn("The metadata feed thread did not terminate within 5 seconds");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -250,7 +252,7 @@ final class MetadataFeedClient implements AutoCloseable {
                 + (cause == null ? "" : ": " + cause.getMessage());
     }
 
-    /// One stream from one voter.
+    /// One feed stream from one voter.
     private final class Feed
             implements ClientResponseObserver<FeedMetadataRequest, FeedMetadataResponse> {
 
@@ -312,8 +314,8 @@ final class MetadataFeedClient implements AutoCloseable {
                     case EVENT_NOT_SET -> {}
                 }
             } catch (MetadataException | IllegalArgumentException e) {
-                LOG.warn("the metadata feed of {} is not understood", address, e);
-                onFeedEnded(this, "not understood");
+                LOG.warn("Received an invalid message on the metadata feed from {}", address, e);
+                onFeedEnded(this, "invalid message");
             }
         }
 
@@ -324,7 +326,7 @@ final class MetadataFeedClient implements AutoCloseable {
                 schedule(
                         () -> {
                             if (feed == this && !view.hasLeaderId()) {
-                                onFeedEnded(this, "it has no leader");
+                                onFeedEnded(this, "the voter has no quorum leader");
                             }
                         },
                         LEADERLESS_TIMEOUT_MS);
@@ -339,7 +341,7 @@ final class MetadataFeedClient implements AutoCloseable {
 
         @Override
         public void onCompleted() {
-            schedule(() -> onFeedEnded(this, "it ended the stream"), 0);
+            schedule(() -> onFeedEnded(this, "the voter closed the stream"), 0);
         }
     }
 }

@@ -22,23 +22,25 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Images and their changes in the formats of the metadata log and its snapshots, cut to messages.
+/// Encodes and decodes the messages of the metadata feed that voters send to observers. Full images
+/// use the snapshot format and are split into parts; changes use the batch format of the metadata
+/// log.
 final class MetadataFeedCodec {
 
-    /// Largest image that is put together from parts; 100,000 partitions take about 10 MB.
+    /// The maximum size of a reassembled image. An image with 100,000 partitions takes about 10 MB.
     static final int MAX_IMAGE_BYTES = 256 * 1024 * 1024;
 
     private static final int PART_BYTES = 512 * 1024;
 
     private MetadataFeedCodec() {}
 
-    /// The parts of an image, the last one marked.
+    /// Splits an encoded image into parts and marks the last one.
     static List<ImagePart> encodeImage(ClusterImage image) {
         var bytes = new ByteArrayOutputStream();
         try {
             ImageSnapshotCodec.write(image, bytes);
         } catch (IOException e) {
-            throw new UncheckedIOException("a byte array refused bytes", e);
+            throw new UncheckedIOException("failed to encode the metadata image in memory", e);
         }
         var encoded = UnsafeByteOperations.unsafeWrap(bytes.toByteArray());
         var parts = new ArrayList<ImagePart>();
@@ -53,7 +55,8 @@ final class MetadataFeedCodec {
         return parts;
     }
 
-    /// The batch that made a change. Its place in its activation is the image's own after it.
+    /// Encodes the batch that produced `image`. Its activation ID and sequence number are taken
+    /// from that image.
     static ImageChange encodeChange(ClusterImage image, ImageDelta delta) {
         var activation = image.activation();
         var batch =
@@ -65,40 +68,45 @@ final class MetadataFeedCodec {
                 .build();
     }
 
-    /// The image after a change, which is fenced as in the log: one that does not follow the image
-    /// is found out.
+    /// Applies a change with the same fencing checks as the metadata log, so that a change that
+    /// does not directly follow the image is detected.
     ///
-    /// @throws MetadataException it does not, or it is no change
+    /// @throws MetadataException if the change is malformed or does not follow the image
     static ApplyResult.Applied applyChange(ClusterImage image, ImageChange change) {
         if (change.getOffset() <= image.offset()) {
             throw new MalformedMetadataException(
-                    "a change to " + change.getOffset() + " after " + image.offset());
+                    "metadata change at offset "
+                            + change.getOffset()
+                            + " is not after the current offset "
+                            + image.offset());
         }
         var batch = MetadataBatchCodec.decode(change.getBatch().toByteArray());
         return switch (image.apply(batch, change.getTerm(), change.getOffset())) {
             case ApplyResult.Applied applied -> applied;
             case ApplyResult.Skipped(var reason) ->
                     throw new MalformedMetadataException(
-                            "a change to "
+                            "metadata change at offset "
                                     + change.getOffset()
-                                    + " does not follow "
+                                    + " does not follow the image at offset "
                                     + image.offset()
                                     + ": "
                                     + reason);
         };
     }
 
-    /// Puts an image together.
+    /// Reassembles an image from its parts.
     static final class ImageAssembler {
 
         private ByteString collected = ByteString.EMPTY;
 
-        /// @return the image, with its last part
-        /// @throws MetadataException the parts are no image
+        /// Adds a part.
+        ///
+        /// @return the image if this was its last part, otherwise empty
+        /// @throws MetadataException if the parts are too large or do not form a valid image
         Optional<ClusterImage> add(ImagePart part) {
             if (collected.size() + part.getData().size() > MAX_IMAGE_BYTES) {
                 throw new MalformedMetadataException(
-                        "an image of more than " + MAX_IMAGE_BYTES + " bytes");
+                        "the metadata image exceeds " + MAX_IMAGE_BYTES + " bytes");
             }
             collected = collected.concat(part.getData());
             if (!part.getLast()) {
@@ -109,7 +117,8 @@ final class MetadataFeedCodec {
             try {
                 return Optional.of(ImageSnapshotCodec.read(encoded.newInput()));
             } catch (IOException e) {
-                throw new UncheckedIOException("bytes in memory cannot be read", e);
+                throw new UncheckedIOException(
+                        "failed to decode the metadata image from memory", e);
             }
         }
     }

@@ -24,17 +24,16 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 
-/// `weir.internal.v1.MetadataFeedService`: this voter's metadata for brokers that do not vote.
+/// Implements `weir.internal.v1.MetadataFeedService` on a voter: streams metadata updates to
+/// observers (brokers that do not vote) and serves their metadata history requests.
 ///
-/// **Threading:** one thread of its own encodes and sends.
-///
-/// **Bound:** [#MAX_FEEDS] feeds.
+/// One dedicated thread encodes and sends for all feeds. At most [#MAX_FEEDS] feeds can be open.
 public final class MetadataFeedGrpcHandler
         extends MetadataFeedServiceGrpc.MetadataFeedServiceImplBase implements AutoCloseable {
 
     private static final int MAX_FEEDS = 1_000;
 
-    /// How often a change of leader is looked for that no change of metadata tells of.
+    /// How often to check for a leader change that is not accompanied by a metadata change.
     private static final long LEADER_CHECK_INTERVAL_MS = 250;
 
     private final MetadataQuorum quorum;
@@ -43,17 +42,18 @@ public final class MetadataFeedGrpcHandler
     private final ScheduledThreadPoolExecutor feedExecutor;
     private final OnDemandTask leaderCheckTask;
 
-    /// @param quorum this node's part in the quorum
-    /// @param historyExecutor reads the past; bounded
+    /// @param quorum this node's quorum member
+    /// @param historyExecutor the bounded, single-threaded executor that reads the metadata history
     public MetadataFeedGrpcHandler(MetadataQuorum quorum, Executor historyExecutor) {
         this.quorum = quorum;
         this.historyExecutor = historyExecutor;
-        feedExecutor = new ScheduledThreadPoolExecutor(1, new NamedThreadFactory("feeder"));
+        feedExecutor =
+                new ScheduledThreadPoolExecutor(1, new NamedThreadFactory("metadata-feed-out"));
         leaderCheckTask =
                 new OnDemandTask(
                         feedExecutor,
                         LEADER_CHECK_INTERVAL_MS,
-                        "the leader is told to feeds",
+                        "quorum leader check for metadata feeds",
                         () -> !feeds.isEmpty(),
                         () -> feeds.forEach(MetadataFeedStream::signal));
     }
@@ -64,14 +64,19 @@ public final class MetadataFeedGrpcHandler
         if (request.getNodeId() < 1 || request.getAfterOffset() < 0) {
             responseObserver.onError(
                     Status.INVALID_ARGUMENT
-                            .withDescription("node_id and after_offset are needed")
+                            .withDescription(
+                                    "node_id must be at least 1, and after_offset must not be"
+                                            + " negative")
                             .asRuntimeException());
             return;
         }
         if (feeds.size() >= MAX_FEEDS) {
             responseObserver.onError(
                     Status.RESOURCE_EXHAUSTED
-                            .withDescription("this node feeds " + MAX_FEEDS + " brokers already")
+                            .withDescription(
+                                    "this node already serves the maximum of "
+                                            + MAX_FEEDS
+                                            + " metadata feeds")
                             .asRuntimeException());
             return;
         }
@@ -95,7 +100,8 @@ public final class MetadataFeedGrpcHandler
         var call = (ServerCallStreamObserver<ReadHistoricalImageResponse>) responseObserver;
         var responses = new ArrayDeque<ReadHistoricalImageResponse>();
         var isRead = new boolean[1];
-        // Both run on the readers' one thread: what is read is sent as the transport takes it.
+        // Reading and sending both run on the single history thread. Parts are sent as the
+        // transport becomes ready.
         Runnable send =
                 () -> {
                     while (isRead[0] && call.isReady() && !responses.isEmpty()) {
@@ -125,7 +131,9 @@ public final class MetadataFeedGrpcHandler
                         } catch (RuntimeException e) {
                             call.onError(
                                     Status.INTERNAL
-                                            .withDescription("the past cannot be read here")
+                                            .withDescription(
+                                                    "failed to read the metadata history on this"
+                                                            + " node")
                                             .withCause(e)
                                             .asRuntimeException());
                         }
@@ -133,7 +141,8 @@ public final class MetadataFeedGrpcHandler
         } catch (RejectedExecutionException e) {
             call.onError(
                     Status.RESOURCE_EXHAUSTED
-                            .withDescription("too many ask for the past at once")
+                            .withDescription(
+                                    "too many concurrent metadata history requests; retry later")
                             .asRuntimeException());
         }
     }

@@ -26,15 +26,15 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// One broker's feed: sends while the transport takes more, so that a slow broker costs no more
-/// than the watch's own bounded queue and the parts of one image.
+/// Sends metadata updates from a voter to one observer. It sends only while the transport is ready,
+/// so a slow observer holds at most the watch's bounded queue and the parts of one image.
 ///
-/// **Threading:** state belongs to the feeders' one thread.
+/// State is confined to the single thread that serves all feeds.
 final class MetadataFeedStream {
 
     private static final Logger LOG = LoggerFactory.getLogger(MetadataFeedStream.class);
 
-    /// A feed on which nothing else happens says what is known of the quorum this often.
+    /// The interval at which the quorum view is sent as a keepalive.
     static final long KEEPALIVE_INTERVAL_MS = 1_000;
 
     private final MetadataQuorum quorum;
@@ -48,8 +48,8 @@ final class MetadataFeedStream {
     private long lastSentAtNs;
     private boolean isClosed;
 
-    /// @param executor one thread
-    /// @param onEnd run once, when the stream is over
+    /// @param executor a single-threaded executor
+    /// @param onEnd runs once, when the stream ends
     MetadataFeedStream(
             MetadataQuorum quorum,
             ServerCallStreamObserver<FeedMetadataResponse> call,
@@ -61,7 +61,9 @@ final class MetadataFeedStream {
         this.onEnd = onEnd;
     }
 
-    /// @param afterOffset the last offset that the broker has seen
+    /// Starts the feed.
+    ///
+    /// @param afterOffset the last metadata offset that the observer has
     void start(OptionalLong afterOffset) {
         call.setOnReadyHandler(this::signal);
         call.setOnCancelHandler(() -> enqueue(this::end));
@@ -69,7 +71,7 @@ final class MetadataFeedStream {
         signal();
     }
 
-    /// There may be something to send. Any thread, also the one that applies metadata.
+    /// Schedules a send. Thread-safe, and may be called on the thread that applies metadata.
     void signal() {
         if (isSendScheduled.compareAndSet(false, true)) {
             enqueue(
@@ -84,20 +86,23 @@ final class MetadataFeedStream {
         try {
             executor.execute(() -> runGuarded(task));
         } catch (RejectedExecutionException e) {
-            LOG.debug("a feed gets nothing more: the node stops", e);
+            LOG.debug("Dropped a metadata feed task because the node is shutting down", e);
         }
     }
 
-    /// A feed of which a step failed may lack a change: the broker opens another one.
+    /// Runs a task and fails the stream if it throws, because a change may have been missed. The
+    /// observer then opens a new feed.
     private void runGuarded(Runnable task) {
         try {
             task.run();
         } catch (RuntimeException | Error e) {
-            LOG.error("A metadata feed failed", e);
+            LOG.error("Failed to send the metadata feed to an observer", e);
             if (!isClosed) {
                 end();
                 call.onError(
-                        Status.INTERNAL.withDescription("the feed failed").asRuntimeException());
+                        Status.INTERNAL
+                                .withDescription("the metadata feed failed with an internal error")
+                                .asRuntimeException());
             }
         }
     }
@@ -131,14 +136,14 @@ final class MetadataFeedStream {
                 end();
                 call.onError(
                         Status.UNAVAILABLE
-                                .withDescription("the feed ended: " + reason)
+                                .withDescription("the metadata feed ended: " + reason)
                                 .asRuntimeException());
             }
         }
     }
 
-    /// A voter that has lost the quorum says so, and the broker then asks another one; also every
-    /// now and then, because a voter that says nothing at all may hang.
+    /// Sends the quorum view when the leader changes, so that the observer can leave a voter that
+    /// has lost the quorum, and periodically, so that it can detect a hung voter.
     private void sendQuorumViewIfDue() {
         var leader = quorum.leaderHint();
         long nowNs = System.nanoTime();

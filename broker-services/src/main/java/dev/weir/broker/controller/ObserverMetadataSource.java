@@ -36,10 +36,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 
-/// The metadata of a broker that does not vote: fed by one voter at a time. The past is a voter's
-/// too.
+/// The [MetadataSource] of an observer (a broker that does not vote). It receives metadata updates
+/// from one voter at a time, and sends metadata history requests to the same voter.
 ///
-/// **Threading:** any thread; images are published on the feed's own.
+/// Thread-safe. Images are published on the feed thread.
 public final class ObserverMetadataSource implements MetadataSource, AutoCloseable {
 
     private static final UUID NO_DIRECTORY = new UUID(0, 0);
@@ -52,11 +52,11 @@ public final class ObserverMetadataSource implements MetadataSource, AutoCloseab
     private final RemoteControllerGateway gateway;
     private volatile QuorumView view = QuorumView.getDefaultInstance();
 
-    /// @param bootstrap internal addresses of nodes, to begin with; not empty
-    /// @param channelFactory opens a connection to an address for its caller alone
-    /// @param channels the connection for commands to a node's internal listener; null for an
-    ///   unknown one
-    /// @param heartbeatChannels the connection for heartbeats, likewise
+    /// @param bootstrap the internal addresses to try first; not empty
+    /// @param channelFactory opens a new channel, which the feed shuts down
+    /// @param channels returns the channel for commands to a node's internal listener, or `null`
+    ///   for an unknown node
+    /// @param heartbeatChannels like `channels`, for heartbeats
     public ObserverMetadataSource(
             UUID clusterId,
             int nodeId,
@@ -80,12 +80,12 @@ public final class ObserverMetadataSource implements MetadataSource, AutoCloseab
                 new MetadataFeedClient(nodeId, bootstrap, channelFactory, new PublishingReceiver());
     }
 
-    /// Begins to be fed.
+    /// Starts receiving metadata.
     public void start() {
         feed.start();
     }
 
-    /// The quorum's leader, as the voter that feeds believes.
+    /// Returns the quorum leader that the current voter last reported, if any.
     public OptionalInt leader() {
         var latest = view;
         return latest.hasLeaderId() ? OptionalInt.of(latest.getLeaderId()) : OptionalInt.empty();
@@ -148,7 +148,9 @@ public final class ObserverMetadataSource implements MetadataSource, AutoCloseab
         if (channel == null) {
             result.completeExceptionally(
                     Status.UNAVAILABLE
-                            .withDescription("no voter feeds this node now")
+                            .withDescription(
+                                    "cannot read metadata history: this node is not connected to a"
+                                            + " quorum voter")
                             .asRuntimeException());
             return result;
         }
@@ -167,7 +169,7 @@ public final class ObserverMetadataSource implements MetadataSource, AutoCloseab
         publisher.close();
     }
 
-    /// Puts a past image together.
+    /// Reassembles a historical image from the response stream.
     private static final class HistoricalImageObserver
             implements StreamObserver<ReadHistoricalImageResponse> {
 
@@ -211,12 +213,14 @@ public final class ObserverMetadataSource implements MetadataSource, AutoCloseab
         public void onCompleted() {
             result.completeExceptionally(
                     Status.INTERNAL
-                            .withDescription("a voter gave no whole image")
+                            .withDescription(
+                                    "the voter closed the stream before it sent a complete metadata"
+                                            + " image")
                             .asRuntimeException());
         }
     }
 
-    /// What the feed brings.
+    /// Publishes the feed's updates.
     private final class PublishingReceiver implements MetadataFeedClient.Receiver {
 
         @Override
@@ -226,7 +230,7 @@ public final class ObserverMetadataSource implements MetadataSource, AutoCloseab
 
         @Override
         public void onImage(ClusterImage image) {
-            // A voter begins with an image that is not older; one that is would break its word.
+            // A voter should never send an older image, so ignore one if it does.
             if (image.offset() >= publisher.image().offset()) {
                 publisher.publish(image);
             }

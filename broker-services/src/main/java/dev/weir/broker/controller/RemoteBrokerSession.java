@@ -27,27 +27,27 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/// A broker's heartbeat stream, kept up to whichever node leads: within milliseconds of a break, of
-/// a new leader, or of a new controller's activation.
+/// Sends a broker's heartbeats to the active controller over a gRPC stream. It reconnects within
+/// milliseconds when the stream breaks, the quorum leader changes, or a new controller becomes
+/// active.
 ///
-/// To this node's own controller it stays open whoever leads, as that one listens only while it
-/// does.
+/// The session with this node's own controller is always open, because that controller ignores
+/// heartbeats unless it is active.
 ///
-/// **Threading:** state belongs to the timer's thread; everything else only enqueues.
-///
-/// **Bound:** one stream at a time, one beat on its way at a time.
+/// Thread-safe: state is confined to the executor's thread, and other threads only enqueue tasks.
+/// At most one stream is open, and at most one heartbeat is in flight.
 final class RemoteBrokerSession implements BrokerSession {
 
     private static final Logger LOG = LoggerFactory.getLogger(RemoteBrokerSession.class);
 
-    /// Between two looks while there is no stream: an election is over within some hundred
-    /// milliseconds, and every one of them counts.
+    /// The initial delay between connection attempts. It is short because an election takes only a
+    /// few hundred milliseconds, and any delay adds to the failover time.
     private static final long RECONNECT_BACKOFF_MS = 20;
 
     private static final long MAX_RECONNECT_BACKOFF_MS = 100;
 
-    /// A node that was asked without knowing that it leads has this long to answer: it may be the
-    /// one that is away.
+    /// How long to wait for the session to open on a node that is not known to be the leader, since
+    /// it may be the node that failed.
     private static final long OPEN_TIMEOUT_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final ControllerLocator locator;
@@ -84,7 +84,7 @@ final class RemoteBrokerSession implements BrokerSession {
         checkConnection();
     }
 
-    /// Any thread: see whether the stream goes where it should.
+    /// Schedules a check that the stream goes to the current leader. Thread-safe.
     void checkConnection() {
         enqueue(this::checkConnectionNow);
     }
@@ -133,7 +133,7 @@ final class RemoteBrokerSession implements BrokerSession {
         try {
             executor.execute(task);
         } catch (RejectedExecutionException e) {
-            LOG.debug("a session hears nothing more: the node stops", e);
+            LOG.debug("Dropped a broker session task because the node is shutting down", e);
         }
     }
 
@@ -156,7 +156,7 @@ final class RemoteBrokerSession implements BrokerSession {
                         : locator.leaderOrVoter(voterAttempts++);
         hint = OptionalInt.empty();
         if (target.isPresent() && locator.isLocal(target.getAsInt())) {
-            // The local session says it all.
+            // The local session already delivers the heartbeats.
             return;
         }
         if (target.isEmpty() || !connect(target.getAsInt())) {
@@ -191,9 +191,10 @@ final class RemoteBrokerSession implements BrokerSession {
         failures++;
         hint = newHint;
         if (failures == 1) {
-            LOG.info("the stream to controller {} ended: {}", endedStream.target, reason);
+            LOG.info("The heartbeat stream to controller {} ended: {}", endedStream.target, reason);
         }
-        // The first time at once: the leader may just have said who follows it.
+        // Follow the first hint immediately, because the former leader may have just named its
+        // successor.
         if (failures == 1 && newHint.isPresent() && newHint.getAsInt() != endedStream.target) {
             checkConnectionNow();
         } else {
@@ -218,11 +219,11 @@ final class RemoteBrokerSession implements BrokerSession {
                             backoffMs,
                             TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
-            LOG.debug("a session hears nothing more: the node stops", e);
+            LOG.debug("Not reconnecting to the controller because the node is shutting down", e);
         }
     }
 
-    /// One stream to one node.
+    /// A heartbeat stream to one node.
     private final class SessionStream
             implements ClientResponseObserver<SessionRequest, SessionResponse> {
 
@@ -255,7 +256,8 @@ final class RemoteBrokerSession implements BrokerSession {
                             .build());
         }
 
-        /// A beat that the transport does not take now would be late anyway: the next one is newer.
+        /// Skips the heartbeat if the transport is not ready. It would arrive late, and the next
+        /// one supersedes it.
         private void sendHeartbeat() {
             if (requests != null && requests.isReady()) {
                 send(SessionRequest.newBuilder().setHeartbeat(lastHeartbeat).build());
@@ -268,13 +270,14 @@ final class RemoteBrokerSession implements BrokerSession {
                     requests.onNext(message);
                 }
             } catch (IllegalStateException e) {
-                LOG.debug("a session's stream is over", e);
+                LOG.debug("Failed to send on a closed heartbeat stream", e);
             }
         }
 
         private void end() {
             if (requests != null) {
-                requests.cancel("the session goes elsewhere, or ends", null);
+                requests.cancel(
+                        "the broker session was closed or moved to another controller", null);
             }
         }
 
@@ -284,7 +287,10 @@ final class RemoteBrokerSession implements BrokerSession {
                 case OPENED -> enqueue(this::onOpened);
                 case NOT_CONTROLLER -> {
                     var newHint = hint(response.getNotController());
-                    enqueue(() -> onStreamEnded(this, newHint, "it does not lead"));
+                    enqueue(
+                            () ->
+                                    onStreamEnded(
+                                            this, newHint, "the node is not the quorum leader"));
                 }
                 case MESSAGE_NOT_SET -> {}
             }
@@ -300,7 +306,7 @@ final class RemoteBrokerSession implements BrokerSession {
             if (stream == this) {
                 failures = 0;
                 isOpen = true;
-                LOG.info("the stream to controller {} is up", target);
+                LOG.info("Connected the heartbeat stream to controller {}", target);
                 sendHeartbeat();
             }
         }
@@ -318,7 +324,10 @@ final class RemoteBrokerSession implements BrokerSession {
 
         @Override
         public void onCompleted() {
-            enqueue(() -> onStreamEnded(this, OptionalInt.empty(), "it ended the stream"));
+            enqueue(
+                    () ->
+                            onStreamEnded(
+                                    this, OptionalInt.empty(), "the controller closed the stream"));
         }
     }
 }

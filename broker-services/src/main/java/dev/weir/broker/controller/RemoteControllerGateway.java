@@ -16,15 +16,13 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// The way to the active controller, wherever it is: on this node while it leads, else on the node
-/// that is believed to.
+/// A [ControllerGateway] that routes commands and heartbeats to the active controller: directly if
+/// this node is the quorum leader, otherwise over gRPC.
 ///
-/// **Threading:** any thread; one timer thread of its own repeats and reconnects.
-///
-/// **Bound:** [#MAX_IN_FLIGHT_COMMANDS] commands under way; more are refused as busy.
+/// Thread-safe. A dedicated timer thread runs retries and reconnects. At most
+/// [#MAX_IN_FLIGHT_COMMANDS] commands can be in flight; further commands are rejected as busy.
 public final class RemoteControllerGateway implements ControllerGateway, AutoCloseable {
 
-    /// Commands under way at a time.
     static final int MAX_IN_FLIGHT_COMMANDS = 8_192;
 
     private final ControllerLocator locator;
@@ -32,10 +30,10 @@ public final class RemoteControllerGateway implements ControllerGateway, AutoClo
     private final AtomicInteger inFlight = new AtomicInteger();
     private final CopyOnWriteArrayList<RemoteBrokerSession> sessions = new CopyOnWriteArrayList<>();
 
-    /// @param locator how controllers are reached
     public RemoteControllerGateway(ControllerLocator locator) {
         this.locator = locator;
-        this.timer = new ScheduledThreadPoolExecutor(1, new NamedThreadFactory("controller-way"));
+        this.timer =
+                new ScheduledThreadPoolExecutor(1, new NamedThreadFactory("controller-gateway"));
         timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
         timer.setRemoveOnCancelPolicy(true);
     }
@@ -48,7 +46,8 @@ public final class RemoteControllerGateway implements ControllerGateway, AutoClo
                     new CommandOutcome.Rejected(
                             new CommandRejection(
                                     CommandRejection.Code.BUSY,
-                                    "too many commands are on their way from this node"),
+                                    "too many controller commands are in flight from this node;"
+                                            + " retry later"),
                             0));
         }
         var request = new ControllerRequest(locator, timer, command, timeout);
@@ -65,13 +64,14 @@ public final class RemoteControllerGateway implements ControllerGateway, AutoClo
         return session;
     }
 
-    /// The leader may be another one: a new controller activated, or the leader of the quorum
-    /// changed. Sessions move at once. Any thread, also the one that applies metadata.
+    /// Makes all sessions check their target immediately, after a controller activation or a change
+    /// of the quorum leader. Thread-safe, and may be called on the thread that applies metadata.
     public void onPossibleLeaderChange() {
         sessions.forEach(RemoteBrokerSession::checkConnection);
     }
 
-    /// Ends all sessions; commands under way hear [CommandOutcome.Unknown]. Idempotent.
+    /// Closes all sessions and stops retries. Commands in flight may end as
+    /// [CommandOutcome.Unknown]. Idempotent.
     @Override
     public void close() {
         sessions.forEach(RemoteBrokerSession::close);

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The way to the active controller from any node, and the metadata feed of brokers that do not
-/// vote: the gRPC shells on both sides, and the codec between them and the controller's own types.
+/// The gRPC clients and handlers that connect brokers to the active controller and stream metadata
+/// to observers (brokers that do not vote).
 ///
-/// [dev.weir.broker.controller.RemoteControllerGateway] owns the broker's streams to the
-/// controller. Sees gRPC and the metadata's types; it must not see partitions, log files or Ratis.
+/// [RemoteControllerGateway] sends a broker's commands and heartbeats, and [ControllerGrpcHandler]
+/// receives them. [ObserverMetadataSource] consumes the metadata feed that
+/// [MetadataFeedGrpcHandler] serves on a voter.
+///
+/// This package depends on gRPC and the metadata types. It must not depend on partitions, log files
+/// or Ratis.
 @NullMarked
 package dev.weir.broker.controller;
 

@@ -10,13 +10,15 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/// One refusal, before it becomes a status. The message is one line that names cause and cure.
+/// A protocol-independent error response, which a protocol adapter converts into a gRPC status or a
+/// Kafka error code.
 ///
-/// @param reason which of the documented errors
-/// @param message for people; made one line and shortened where needed
-/// @param metadata values for programs, under documented names
-/// @param violations the fields (or, for `RESOURCE_EXHAUSTED`, the quotas) at fault; may be empty
-/// @param retryDelay how long to wait before repeating; absent where repeating is no cure
+/// @param reason the documented error code
+/// @param message a human-readable cause and remedy; escaped to one line and truncated if necessary
+/// @param metadata machine-readable details, under documented keys
+/// @param violations the invalid fields or, for `RESOURCE_EXHAUSTED`, the exceeded quotas; may be
+///   empty
+/// @param retryDelay how long to wait before retrying; `null` if a plain retry will not help
 public record ApiError(
         ErrorReason reason,
         String message,
@@ -24,10 +26,10 @@ public record ApiError(
         List<Violation> violations,
         @Nullable Duration retryDelay) {
 
-    /// How long callers wait when nothing better is known.
+    /// The retry delay for errors without a more specific one.
     public static final Duration DEFAULT_RETRY_DELAY = Duration.ofMillis(100);
 
-    /// How long callers wait for a new leader: an election takes a few tenths of a second.
+    /// The retry delay while a leader is being elected, which takes a few hundred milliseconds.
     private static final Duration ELECTION_RETRY_DELAY = Duration.ofMillis(20);
 
     private static final Set<ErrorReason> ELECTION_REASONS =
@@ -36,46 +38,47 @@ public record ApiError(
                     ErrorReason.NOT_COORDINATOR,
                     ErrorReason.HIGH_WATERMARK_NOT_READY);
 
-    /// One field or quota at fault.
+    /// An invalid field or an exceeded quota.
     ///
-    /// @param subject path of the field in the request, or name of the limit
-    /// @param description what it has to be
+    /// @param subject the path of the field in the request, or the name of the limit
+    /// @param description the constraint that was violated
     public record Violation(String subject, String description) {
 
-        /// Makes the description one line.
+        /// Escapes the description to one line.
         public Violation {
             description = MessageSanitizer.message(description);
         }
     }
 
-    /// Copies, and makes the message one line.
+    /// Copies the collections and escapes the message to one line.
     public ApiError {
         message = MessageSanitizer.message(message);
         metadata = Map.copyOf(metadata);
         violations = List.copyOf(violations);
     }
 
-    /// A refusal without details; one that can be repeated gets the default delay.
+    /// Returns an error without details. A retriable reason gets its default retry delay.
     public static ApiError of(ErrorReason reason, String message) {
         boolean isRetriable = reason.retry() == ErrorReason.Retry.YES;
         var delay = ELECTION_REASONS.contains(reason) ? ELECTION_RETRY_DELAY : DEFAULT_RETRY_DELAY;
         return new ApiError(reason, message, Map.of(), List.of(), isRetriable ? delay : null);
     }
 
-    /// A request whose field is wrong.
+    /// Returns an `INVALID_REQUEST` error for one field. The message is the field name followed by
+    /// `description`.
     public static ApiError badField(String field, String description) {
         return of(ErrorReason.INVALID_REQUEST, field + " " + description)
                 .withViolation(field, description);
     }
 
-    /// The same with one more value for programs.
+    /// Returns a copy with an additional metadata entry.
     public ApiError with(String name, Object value) {
         var extended = new TreeMap<>(metadata);
         extended.put(name, value.toString());
         return new ApiError(reason, message, extended, violations, retryDelay);
     }
 
-    /// The same with one more field or quota at fault.
+    /// Returns a copy with an additional violation.
     public ApiError withViolation(String subject, String description) {
         var extended = new java.util.ArrayList<>(violations);
         extended.add(new Violation(subject, description));

@@ -4,7 +4,7 @@ package dev.weir.broker.error;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandRejection;
 
-/// What the controller's refusals are called outside.
+/// Converts the outcome of a failed controller command into an [ApiError] for the client.
 public final class ControllerErrors {
 
     private ControllerErrors() {}
@@ -12,7 +12,7 @@ public final class ControllerErrors {
     /// Returns the error for a failed command that is safe to submit twice. An unknown outcome is
     /// retriable for such a command.
     ///
-    /// @throws IllegalStateException if the command was carried out
+    /// @throws IllegalStateException if the command was committed
     public static ApiError ofIdempotent(CommandOutcome outcome) {
         return outcome instanceof CommandOutcome.Unknown(var reason)
                 ? ApiError.of(
@@ -21,27 +21,27 @@ public final class ControllerErrors {
                 : of(outcome);
     }
 
-    /// The refusal of a command.
+    /// Returns the error for a failed command.
     ///
-    /// @throws IllegalStateException if the command was carried out
+    /// @throws IllegalStateException if the command was committed
     public static ApiError of(CommandOutcome outcome) {
         return switch (outcome) {
             case CommandOutcome.Committed committed ->
-                    throw new IllegalStateException("not a refusal: " + committed);
+                    throw new IllegalStateException("not an error outcome: " + committed);
             case CommandOutcome.Rejected(var rejection, _) -> of(rejection);
             case CommandOutcome.NotController(var hint) -> {
                 var error =
                         ApiError.of(
                                 ErrorReason.NO_CONTROLLER,
-                                "no controller is active on this node now; repeat");
+                                "no active controller is available; retry the request");
                 yield hint.isPresent() ? error.with("leader_hint", hint.getAsInt()) : error;
             }
             case CommandOutcome.Unknown(var reason) ->
                     ApiError.of(
                             ErrorReason.CHANGE_OUTCOME_UNKNOWN,
-                            "the change may or may not have been made: "
+                            "the change may or may not have been applied: "
                                     + reason
-                                    + "; look, then decide");
+                                    + "; check the current state before retrying");
         };
     }
 
@@ -83,7 +83,7 @@ public final class ControllerErrors {
         return ApiError.of(reason, rejection.message());
     }
 
-    /// @param subject the field or limit at fault
+    /// @param subject the invalid field or the exceeded limit
     private static ApiError of(ErrorReason reason, CommandRejection rejection, String subject) {
         return of(reason, rejection).withViolation(subject, rejection.message());
     }

@@ -1,40 +1,42 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.error;
 
-/// Every `ErrorInfo.reason` that a node of this version answers with. `docs/errors.md` is written
-/// from this list, and a test holds the page to it.
+/// The error codes that a node returns to clients (`ErrorInfo.reason` in gRPC), each with its
+/// retriability, description and remedy. `docs/reference/errors.md` is generated from this list,
+/// and a test checks that it is current.
 ///
-/// A reason never changes its meaning once released, nor the code that a door gives it; new ones
-/// may come. A caller that does not know a reason goes by that code.
+/// Once released, a reason never changes its meaning or the status code that a protocol adapter
+/// maps it to. New reasons may be added; a client that does not recognize a reason should act on
+/// the status code.
 public enum ErrorReason {
     INVALID_REQUEST(
             Retry.NO,
-            "A field is missing, out of its range or contradicts another one.",
-            "Correct the fields that `BadRequest` names."),
+            "A request field is missing, is out of range, or conflicts with another field.",
+            "Correct the fields that are listed in `BadRequest`."),
     INVALID_TOPIC_NAME(
             Retry.NO,
-            "A topic name is empty, `.`, `..`, longer than 249 characters or has a character"
-                    + " outside `a-z A-Z 0-9 . _ -`.",
+            "The topic name is empty, is `.` or `..`, is longer than 249 characters, or contains a"
+                    + " character other than `a-z A-Z 0-9 . _ -`.",
             "Choose another name."),
     INVALID_CONFIG(
             Retry.NO,
-            "A config key is unknown in this scope or its value is refused.",
-            "See `docs/configuration.md` for keys, units and ranges."),
+            "A configuration key is unknown for this kind of resource, or its value is invalid.",
+            "See `docs/reference/configuration.md` for keys, units and ranges."),
     INVALID_REPLICATION_FACTOR(
             Retry.NO,
-            "More replicas were asked for than brokers are live.",
-            "Ask for at most as many replicas as brokers are live (`weir cluster describe`), or"
-                    + " start more brokers."),
+            "The replication factor is greater than the number of live brokers.",
+            "Use a replication factor of at most the number of live brokers (see `weir cluster"
+                    + " describe`), or start more brokers."),
     INVALID_PARTITION_COUNT(
             Retry.NO,
-            "A topic's partition count would shrink or is not positive.",
-            "Ask for at least as many partitions as the topic has."),
+            "The partition count is not positive, or is lower than the topic's current count.",
+            "Use a positive count that is at least the current one. Partitions cannot be removed."),
     INVALID_TIMESTAMP(
             Retry.NO,
             "A record's timestamp is more than `message.timestamp.after.max.ms` ahead of the node's"
-                    + " clock, or more than `message.timestamp.before.max.ms` behind it; or one of"
-                    + " structured records is negative.",
-            "Set the sender's clock, or leave the timestamp out."),
+                + " clock or more than `message.timestamp.before.max.ms` behind it, or a structured"
+                + " (unbatched) record has a negative timestamp.",
+            "Correct the producer's clock, or omit the timestamp."),
     INVALID_RECORD(
             Retry.NO,
             "A record without a key was sent to a compacted topic. No record of its batch was"
@@ -42,50 +44,52 @@ public enum ErrorReason {
             "Set a key on every record, or use a topic with `cleanup.policy=delete`."),
     CORRUPT_BATCH(
             Retry.NO,
-            "The bytes of a record batch contradict themselves: CRC, length, record count, offsets,"
-                + " a truncated field, or records that do not decompress; or it is transactional."
-                + " Nothing of it was stored.",
-            "Build the batch again; see `docs/formats.md`."),
+            "The record batch is malformed: it has a wrong CRC, length, record count or offsets, a"
+                + " truncated field, or records that cannot be decompressed. Transactional batches"
+                + " are also rejected with this error. No record of the batch was stored.",
+            "Encode the batch again; `docs/internals/formats.md` describes the format."),
     DECOMPRESSED_SIZE_EXCEEDED(
             Retry.NO,
-            "The records of a compressed batch are larger than `limit` bytes when they are"
-                    + " decompressed. Nothing of it was stored.",
-            "Send fewer records at once."),
+            "The records of a compressed batch exceed `limit` bytes when decompressed. No record of"
+                    + " the batch was stored.",
+            "Send fewer records per batch."),
     UNKNOWN_TOPIC_OR_PARTITION(
             Retry.NO,
-            "No topic of this name, or no partition of this number in it. Topics are never created"
-                    + " by use.",
-            "Create it: `weir topic create NAME`, or check the spelling."),
+            "The topic does not exist, or it has no partition with this number. The gRPC API never"
+                    + " creates topics automatically.",
+            "Check the name, or create the topic with `weir topic create NAME`."),
     UNKNOWN_TOPIC_ID(
             Retry.REFRESH,
-            "No topic has this id: it was deleted, and perhaps created again under another id.",
-            "Ask for the topic by name."),
+            "No topic has this ID. The topic was deleted, and may have been re-created with a new"
+                    + " ID.",
+            "Look up the topic by name."),
     UNKNOWN_BROKER(
             Retry.NO,
-            "No broker of this id is registered.",
-            "List the brokers: `weir cluster describe`."),
+            "No broker with this ID is registered.",
+            "List the brokers with `weir cluster describe`."),
     UNKNOWN_VOTER(
             Retry.NO,
-            "The metadata quorum has no voter of this node id and directory id.",
-            "List the voters: `weir cluster quorum`."),
+            "The metadata quorum has no voter with this node ID and directory ID.",
+            "List the voters with `weir cluster quorum`."),
     VOTER_EXISTS(
             Retry.NO,
-            "The node votes in the metadata quorum with another directory.",
-            "Remove that voter first: `weir cluster remove-voter`."),
+            "The node is already a voter of the metadata quorum, with a different directory ID.",
+            "Remove the existing voter first with `weir cluster remove-voter`."),
     QUORUM_AT_RISK(
             Retry.NO,
-            "After the change the live voters would be no majority: the cluster could decide"
-                    + " nothing any more.",
-            "Bring voters back, or add one, first; `weir cluster quorum` shows them."),
+            "After the change, the live voters would not form a majority, and the cluster could no"
+                    + " longer commit metadata changes.",
+            "First restart the voters that are down, or add a voter. `weir cluster quorum` shows"
+                    + " their state."),
     VOTER_NOT_READY(
             Retry.NO,
-            "No node with this directory id answers at the new voter's address, or it does not"
-                    + " catch up. Nothing was changed.",
-            "Start the node, and pass the line that it logs while it waits to be added."),
+            "No node with this directory ID responds at the new voter's address, or the node did"
+                    + " not catch up with the metadata log. Nothing was changed.",
+            "Start the node, and use the voter entry that it logs while it waits to be added."),
     VOTER_CHANGE_IN_PROGRESS(
             Retry.YES,
-            "Another change of the voters is on its way.",
-            "Repeat after the delay in `RetryInfo`."),
+            "Another voter change is in progress.",
+            "Retry after the delay in `RetryInfo`."),
     SALVAGE_REQUIRED(
             Retry.NO,
             "Replicas of the partition have lost files. An unclean election would discard the"
@@ -93,24 +97,28 @@ public enum ErrorReason {
             "Run `weir topic salvage`."),
     SALVAGE_FAILED(
             Retry.NO,
-            "The partition needs no salvage, a replica is unavailable, or rebuilding the log"
-                    + " failed. No intact record was deleted.",
-            "Remove the cause that the message names, and run `weir topic salvage` again."),
+            "The partition does not need to be salvaged, a replica is unavailable, or rebuilding"
+                    + " the log failed. No intact record was deleted.",
+            "Fix the cause given in the message, and run `weir topic salvage` again."),
     BROKER_IN_USE(
             Retry.NO,
-            "The broker is live, or holds replicas.",
-            "Stop it for good. Replicas cannot be moved yet: delete the topics, or keep the node id"
-                    + " and replace the machine."),
-    TOPIC_EXISTS(Retry.NO, "A topic of this name exists.", "Use it, or choose another name."),
+            "The broker cannot be removed because it is live or still hosts replicas.",
+            "Shut the broker down permanently. Replica reassignment is not supported yet, so either"
+                    + " delete its topics, or replace the machine and keep the node ID."),
+    TOPIC_EXISTS(
+            Retry.NO,
+            "A topic with this name already exists.",
+            "Use the existing topic, or choose another name."),
     OFFSET_OUT_OF_RANGE(
             Retry.NO,
-            "The offset is below the log start or beyond the log end.",
-            "Start at an offset from `log_start` to `high_watermark`."),
+            "The offset is below the log start offset or beyond the log end offset.",
+            "Use an offset between `log_start` and `high_watermark`."),
     POLICY_VIOLATION(
             Retry.NO,
-            "The topic's `cleanup.policy` is `compact`: it keeps the last record of each key,"
-                    + " however old it is.",
-            "Send a record of the key without a value, or add `delete` to the policy."),
+            "Records cannot be deleted from a topic with `cleanup.policy=compact`, which retains"
+                    + " the latest record of each key regardless of its age.",
+            "Send a tombstone (a record with the key and no value), or add `delete` to"
+                    + " `cleanup.policy`."),
     DELETION_NOT_CONFIRMED(
             Retry.NO,
             "The configuration change would delete stored records, or a partition leader could not"
@@ -119,191 +127,207 @@ public enum ErrorReason {
                     + " (`--dry-run` and `--yes` on the command line)."),
     NODE_UNREACHABLE(
             Retry.NO,
-            "The request concerns the files of one node, which did not respond or could not carry"
-                    + " it out.",
-            "Check that the node runs (`weir cluster describe`) and read its log, then retry."),
+            "The request operates on the files of one node, which did not respond or failed to"
+                    + " carry it out.",
+            "Check that the node is running (`weir cluster describe`) and read its log, then"
+                    + " retry."),
     METADATA_OFFSET_UNAVAILABLE(
             Retry.NO,
-            "The metadata history does not reach back to this offset, or it was never written.",
-            "Ask for an offset from `earliest` to `latest`."),
+            "The metadata offset is older than the retained metadata history, or has not been"
+                    + " written yet.",
+            "Use an offset between `earliest` and `latest`."),
     METADATA_OFFSET_NOT_REACHED(
             Retry.YES,
             "The node's metadata did not reach `min_metadata_offset` within the call's deadline.",
-            "Repeat the call, or ask another node."),
+            "Retry the call on this node or another one."),
     MESSAGE_TOO_LARGE(
             Retry.NO,
-            "A record, batch or message is larger than `limit` bytes. (A message above the"
-                    + " transport's limit ends its call without this reason: gRPC refuses it before"
-                    + " Weir sees it.)",
-            "Send less at once; the limits are in `GetServerInfo`."),
+            "A record, batch or message is larger than `limit` bytes. (gRPC itself rejects a"
+                    + " message above the transport's limit, so such a call fails without this"
+                    + " reason.)",
+            "Send smaller records or batches. `GetServerInfo` returns the limits."),
     CREDIT_OVERRUN(
             Retry.YES,
-            "The sender sent more bytes on a produce stream than it had credit for. The request was"
-                    + " not processed; the stream goes on.",
-            "Wait for credit before sending; see `docs/protocol.md`."),
+            "The client exceeded its flow-control credit on a produce stream. The request was not"
+                    + " processed, and the stream remains open.",
+            "Wait for credit before sending; see `docs/reference/protocol.md`."),
     NODE_OVERLOADED(
             Retry.YES,
-            "The node holds as many requests as its memory budget or a queue allows. Nothing of the"
-                    + " request was processed.",
-            "Repeat after the delay in `RetryInfo`."),
+            "The node's request memory or one of its queues is full. The request was not"
+                    + " processed.",
+            "Retry after the delay in `RetryInfo`."),
     SUBSCRIPTION_LIMIT(
             Retry.NO,
-            "A fetch stream, or the node, has as many subscriptions as allowed.",
-            "Unsubscribe, or open another stream if the limit is that of the stream."),
+            "The fetch stream or the node has reached its maximum number of subscriptions.",
+            "Unsubscribe from some partitions. If the stream's limit was reached, open another"
+                    + " stream."),
     WATCH_LIMIT(
             Retry.YES,
-            "The node serves as many metadata watches as allowed.",
-            "Ask another node, or repeat later."),
+            "The node has reached its maximum number of metadata watches.",
+            "Use another node, or retry later."),
     WATCH_TOO_SLOW(
             Retry.YES,
-            "A metadata watch was read so slowly that its queue filled.",
-            "Watch again with `after_offset` set to the last offset seen."),
+            "The client read a metadata watch too slowly, and the watch's queue overflowed.",
+            "Start a new watch with `after_offset` set to the last offset received."),
     PARTITION_LIMIT(
             Retry.NO,
-            "One request asks for more partitions than allowed.",
-            "Ask for fewer; `QuotaFailure` says what was passed."),
+            "The request creates or refers to more partitions than allowed.",
+            "Use fewer partitions. `QuotaFailure` shows which limit was exceeded."),
     LOG_DIR_FULL(
             Retry.YES,
             "The disk of the partition's leader is full, or too few replicas are in sync because"
-                    + " their disks are. Nothing was stored; reads go on.",
-            "Free space or delete topics, then repeat."),
+                    + " their disks are full. Nothing was stored. Reads still work.",
+            "Free disk space or delete topics, then retry."),
     LOG_DIR_OFFLINE(
             Retry.YES,
-            "The directory that holds the partition failed and takes no more records.",
-            "Replace or repair the disk; the node's log names the first error."),
+            "The data directory that holds the partition has failed and accepts no more records.",
+            "Repair or replace the disk. The node's log shows the first error."),
     STORED_BATCH_CORRUPT(
             Retry.NO,
-            "Stored bytes are not what was written, and no other replica in sync has them. They are"
-                    + " not served.",
-            "Bring another replica back: they are mended with its records. Or do without the"
-                    + " records: read on at `next_offset`, or have batches like this left out"
+            "A stored batch is corrupt, and no other in-sync replica has an intact copy. The batch"
+                    + " is not served.",
+            "Bring another replica back online, so that the batch is repaired from it. To give up"
+                    + " the records instead, resume at `next_offset`, or skip corrupt batches"
                     + " (`skip_corrupt`, `weir consume --skip-corrupt`)."),
     NOT_LEADER(
             Retry.REFRESH,
-            "This node does not lead the partition, or not yet in the leader epoch that the"
-                    + " caller named.",
-            "Refresh metadata and go to `leader_hint`."),
+            "This node is not the partition's leader, or has not yet reached the leader epoch in"
+                    + " the request.",
+            "Refresh the metadata and retry on the node in `leader_hint`."),
     FENCED_LEADER_EPOCH(
             Retry.REFRESH,
-            "The caller named a leader epoch below the leader's.",
-            "Refresh metadata and repeat with the epoch in `epoch`."),
+            "The leader epoch in the request is older than the leader's.",
+            "Refresh the metadata and retry with the leader epoch in `epoch`."),
     NO_LEADER(
             Retry.YES,
-            "No replica of the partition can lead it now, or its leader is still opening its log.",
-            "Repeat; `weir explain partition` says who is missing, and why."),
+            "The partition has no leader, or its leader is still opening its log.",
+            "Retry. `weir explain partition` shows which replicas are unavailable, and why."),
     NOT_ENOUGH_REPLICAS(
             Retry.YES,
-            "Fewer replicas are in sync than `min.insync.replicas` asks for. Nothing was stored.",
-            "Repeat; start the missing brokers: `weir explain partition` names them."),
+            "Fewer replicas are in sync than `min.insync.replicas` requires. Nothing was stored.",
+            "Start the brokers that are down, and retry. `weir explain partition` lists them."),
     HIGH_WATERMARK_NOT_READY(
             Retry.YES,
-            "A new leader does not know its high watermark yet.",
-            "Repeat after the delay in `RetryInfo`."),
+            "A newly elected leader has not yet established its high watermark.",
+            "Retry after the delay in `RetryInfo`."),
     OUTCOME_UNKNOWN(
             Retry.SEQUENCED,
-            "The records were appended, but the node cannot say whether they stay: it lost"
-                    + " leadership, its disk or its time to answer.",
-            "A sequenced request may be repeated as it is; an unsequenced one may be stored"
-                    + " twice."),
+            "The records were appended to the leader's log but may or may not be committed: the"
+                    + " node lost leadership, its disk failed, or the request timed out.",
+            "An idempotent producer can retry the request unchanged. Without sequence numbers, a"
+                    + " retry may store the records twice."),
     OUT_OF_ORDER_SEQUENCE(
             Retry.NO,
-            "The batch's sequence does not follow the producer's last one in this partition.",
-            "Send the batch that has `expected_sequence` first, or take a new epoch with"
+            "The batch's sequence number does not follow the producer's last one in this"
+                    + " partition.",
+            "Send the batch with `expected_sequence` first, or bump the producer epoch with"
                     + " `InitProducer`."),
     UNKNOWN_PRODUCER_ID(
             Retry.NO,
-            "The partition holds no state of this producer id and epoch: none was sent, or it"
-                    + " expired.",
-            "Take a new epoch with `InitProducer` and start at sequence 0."),
+            "The partition has no state for this producer ID and epoch: the producer has not"
+                    + " written to it, or its state expired.",
+            "Bump the producer epoch with `InitProducer` and restart at sequence number 0."),
     PRODUCER_FENCED(
             Retry.NO,
-            "A newer epoch of this producer id has written or was given out.",
-            "Stop: another instance took over this producer id."),
+            "A newer epoch of this producer ID has been assigned or has written records.",
+            "Stop producing. Another instance has taken over this producer ID."),
     NOT_COORDINATOR(
             Retry.YES,
-            "The group's coordinator is changing: its new one reads the group's records, or there"
-                    + " is none while a partition of `__consumer_offsets` has no leader.",
-            "Open the stream again, with the member id, or repeat the call. Go on reading"
-                    + " meanwhile."),
+            "The group's coordinator is unavailable: a new coordinator is loading the group's"
+                    + " state, or the group's partition of `__consumer_offsets` has no leader.",
+            "Reopen the stream with the same member ID, or retry the call. The member can keep"
+                    + " consuming in the meantime."),
     UNKNOWN_GROUP(
             Retry.NO,
-            "The group has neither members nor offsets.",
-            "List the groups: `weir group list`."),
+            "The group does not exist: it has no members and no committed offsets.",
+            "List the groups with `weir group list`."),
     UNKNOWN_MEMBER(
             Retry.NO,
-            "The group has no such member: it left, or was away for too long. Others have its"
-                    + " partitions.",
-            "Stop reading, and join again without a member id."),
+            "The member is not in the group: it left, or was disconnected for too long. Its"
+                    + " partitions have been reassigned.",
+            "Stop consuming, and rejoin without a member ID."),
     MEMBER_MOVED(
             Retry.NO,
-            "The same member id joined on another stream.",
-            "Use that stream. Two programs must not share a member id."),
+            "The same member ID joined the group on another stream.",
+            "Use the newer stream. Two processes must not share a member ID."),
     REBALANCE_TIMED_OUT(
             Retry.NO,
-            "The member did not acknowledge within its rebalance timeout an assignment that took"
-                    + " partitions away. Others have its partitions.",
-            "Join again without a member id; process less at a time, or ask for a longer timeout."),
+            "The member did not acknowledge the revocation of partitions within its rebalance"
+                    + " timeout. Its partitions have been reassigned.",
+            "Rejoin without a member ID. Process fewer records at a time, or increase the rebalance"
+                    + " timeout."),
     FENCED_MEMBER_EPOCH(
             Retry.NO,
-            "Offsets were not committed because the partitions are no longer the member's."
-                    + " `rejected_partitions` names them; those of other partitions were.",
-            "Nothing: the partition's new owner goes on at the last offset that was committed."),
+            "The member no longer owns the partitions in `rejected_partitions`, so their offsets"
+                    + " were not committed. The offsets of the other partitions were committed.",
+            "No action is needed. The new owner resumes at the last committed offset."),
     INSTANCE_ID_IN_USE(
             Retry.NO,
-            "A live member of the group has this instance id.",
-            "Give each member an instance id of its own, or none."),
+            "A live member of the group already has this group instance ID.",
+            "Give each member a unique instance ID, or do not set one."),
     GROUP_FULL(
             Retry.NO,
-            "The group has as many members as it may, or its coordinator has no memory for more"
-                    + " groups, members or offsets.",
+            "The group has reached its maximum number of members, or its coordinator has no memory"
+                    + " for more groups, members or offsets.",
             "Use fewer members, delete unused groups, or increase `WEIR_HEAP`."),
     GROUP_NOT_EMPTY(
             Retry.NO,
-            "Members own what was to be changed or forgotten.",
-            "Stop the group's members first; `weir group describe` shows them."),
+            "The group has members, so the group or its offsets cannot be changed or deleted; or"
+                    + " its members use a different group protocol.",
+            "Stop the group's members first. `weir group describe` lists them."),
     NO_CONTROLLER(
             Retry.YES,
-            "No controller is active now, or it did not respond to a request that is safe to"
+            "There is no active controller, or it did not respond to a request that is safe to"
                     + " retry.",
-            "Repeat after the delay in `RetryInfo`."),
+            "Retry after the delay in `RetryInfo`."),
     CHANGE_OUTCOME_UNKNOWN(
             Retry.NO,
-            "The controller was lost while it decided a change: it may or may not have been made.",
-            "Look at the topic or config, then decide."),
-    UNAUTHENTICATED(Retry.NO, "The caller did not say who it is.", "Send credentials."),
+            "The controller failed or stopped responding while it processed a change. The change"
+                    + " may or may not have been applied.",
+            "Check the current state of the topic or configuration before retrying."),
+    UNAUTHENTICATED(Retry.NO, "The client is not authenticated.", "Send credentials."),
     ACL_DENIED(
             Retry.NO,
-            "The principal may not do this. The answer is the same for things that do not exist.",
-            "Ask an administrator."),
+            "The principal is not authorized for this operation. The error is the same whether or"
+                    + " not the resource exists.",
+            "Ask an administrator for permission."),
     IDLE_STREAM(
             Retry.YES,
-            "A stream said nothing for longer than `stream_idle_ms`.",
-            "Open it again when there is something to say."),
+            "The node closed a stream that was idle for longer than `stream_idle_ms`.",
+            "Open a new stream when it is needed."),
     NODE_NOT_READY(
             Retry.YES,
             "The node is starting.",
-            "Repeat after the delay in `RetryInfo`, or ask another node."),
+            "Retry after the delay in `RetryInfo`, or use another node."),
     NODE_STOPPING(
-            Retry.YES, "The node is shutting down and takes no new work.", "Ask another node."),
+            Retry.YES,
+            "The node is shutting down and accepts no new requests.",
+            "Retry on another node."),
     WRONG_CLUSTER(
             Retry.NO,
-            "The call names another cluster in its metadata entry `weir-cluster-id` than the one"
-                    + " that the node belongs to. Nothing of it was read.",
-            "Go through a node that is known to be of the cluster, and set `advertised.address` of"
-                    + " its nodes to what their clients can reach."),
-    UNSUPPORTED(Retry.NO, "This version does not do that.", "Check `features` in `GetServerInfo`."),
-    INTERNAL_ERROR(Retry.NO, "A defect of the node; its log has the details.", "Report it.");
+            "The call's `weir-cluster-id` header identifies a different cluster than the one that"
+                    + " the node belongs to. The request was not processed.",
+            "Connect through a node of the intended cluster, and set `advertised.address` on its"
+                    + " nodes to addresses that their clients can reach."),
+    UNSUPPORTED(
+            Retry.NO,
+            "This version of Weir does not support the operation.",
+            "Check `features` in `GetServerInfo`."),
+    INTERNAL_ERROR(
+            Retry.NO,
+            "An unexpected error occurred on the node. Its log has the details.",
+            "Report it as a bug, with the node's log.");
 
-    /// What a caller may do about an error without a person.
+    /// Whether a client may retry a call automatically after an error.
     public enum Retry {
-        /// The same call fails again.
+        /// A retry would fail in the same way.
         NO("no"),
-        /// The same call may succeed later.
+        /// A retry may succeed.
         YES("yes"),
-        /// After asking for metadata again.
+        /// A retry may succeed after a metadata refresh.
         REFRESH("after a metadata refresh"),
-        /// Only when the request carries a sequence.
-        SEQUENCED("with a sequence");
+        /// A retry is safe only if the request has a sequence number.
+        SEQUENCED("with a sequence number");
 
         private final String label;
 
@@ -311,7 +335,7 @@ public enum ErrorReason {
             this.label = label;
         }
 
-        /// For the page of errors.
+        /// Returns the text for the error reference.
         public String label() {
             return label;
         }
@@ -327,17 +351,17 @@ public enum ErrorReason {
         this.remedy = remedy;
     }
 
-    /// Whether repeating can help.
+    /// Returns whether a retry can succeed.
     public Retry retry() {
         return retry;
     }
 
-    /// What happened, in Markdown.
+    /// Returns the description of the error, in Markdown.
     public String description() {
         return description;
     }
 
-    /// What the caller can do, in Markdown.
+    /// Returns what the client or operator can do, in Markdown.
     public String remedy() {
         return remedy;
     }

@@ -4,20 +4,24 @@ package dev.weir.broker.error;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Makes an answer of what nobody foresaw. Whoever works for a caller catches every `Error` too: a
-/// native library that cannot be loaded must not leave the caller waiting.
+/// Logs an unexpected exception and converts it into an `INTERNAL_ERROR` response.
+///
+/// Request handlers must also catch `Error`, so that a failure such as a missing native library
+/// does not leave the client waiting.
 public final class InternalErrors {
 
     private static final Logger LOG = LoggerFactory.getLogger(InternalErrors.class);
 
     private InternalErrors() {}
 
-    /// Logs all of it, and gives what the caller may hear.
+    /// Logs the exception with its stack trace, and returns an error that does not expose its
+    /// details.
     ///
-    /// @param operation did not succeed, as the beginning of a sentence
+    /// @param operation a noun phrase for the operation that failed, such as "the produce request"
     public static ApiError logAndConvert(String operation, Throwable cause) {
-        LOG.error("{} failed", operation, cause);
+        LOG.error("Internal error in {}", operation, cause);
         return ApiError.of(
-                ErrorReason.INTERNAL_ERROR, operation + " failed; the node's log says why");
+                ErrorReason.INTERNAL_ERROR,
+                operation + " failed with an internal error; see the node's log");
     }
 }

@@ -3,24 +3,25 @@ package dev.weir.broker.error;
 
 import dev.weir.broker.config.TextEscaper;
 
-/// Text from outside, made fit for a message or a log line: [TextEscaper#controls], and of bounded
-/// length.
+/// Makes untrusted text safe for an error message or a log line, by truncating it and escaping it
+/// with [TextEscaper#controls].
 public final class MessageSanitizer {
 
-    /// Characters of a whole message.
+    /// The maximum length of a message, in characters before escaping.
     static final int MAX_MESSAGE_CHARS = 500;
 
-    /// Characters of one quoted value.
+    /// The maximum length of a quoted value, in characters before escaping.
     static final int MAX_VALUE_CHARS = 80;
 
     private MessageSanitizer() {}
 
-    /// A client's value for use inside a message, in quotes, at most [#MAX_VALUE_CHARS] characters.
+    /// Returns a client-supplied value truncated to [#MAX_VALUE_CHARS], escaped, and enclosed in
+    /// double quotes.
     public static String quote(String value) {
         return '"' + escape(value, MAX_VALUE_CHARS) + '"';
     }
 
-    /// A whole message, at most [#MAX_MESSAGE_CHARS] characters.
+    /// Returns a message truncated to [#MAX_MESSAGE_CHARS] and escaped.
     public static String message(String text) {
         return escape(text, MAX_MESSAGE_CHARS);
     }

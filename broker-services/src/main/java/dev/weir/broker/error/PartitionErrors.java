@@ -12,26 +12,28 @@ import java.time.Instant;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 
-/// What a partition's refusals are called outside.
+/// Converts a partition's failed produce, fetch and list-offsets outcomes into [ApiError]s for the
+/// client.
 ///
-/// @param topic name of the topic, for messages
-/// @param partition number in it
-/// @param requestEpoch leader epoch that the caller named
+/// @param topic the topic name, for messages
+/// @param partition the partition index
+/// @param requestEpoch the leader epoch in the request, if any
 public record PartitionErrors(String topic, int partition, OptionalInt requestEpoch) {
 
-    /// The refusal of a produce.
+    /// Returns the error for a failed produce request.
     public ApiError of(ProduceOutcome outcome) {
         return switch (outcome) {
             case ProduceOutcome.Accepted accepted ->
-                    throw new IllegalStateException("not a refusal: " + accepted);
+                    throw new IllegalStateException("not an error outcome: " + accepted);
             case ProduceOutcome.Rejected(var hint, var outcomeUnknown) ->
-                    outcomeUnknown ? outcomeUnknown("the leadership ended") : notLeader(hint);
+                    outcomeUnknown ? outcomeUnknown("this node lost leadership") : notLeader(hint);
             case ProduceOutcome.NotEnoughReplicas(var isr, var min) ->
                     error(
                                     ErrorReason.NOT_ENOUGH_REPLICAS,
-                                    isr
-                                            + " replicas of %s are in sync, min.insync.replicas"
-                                            + " asks for "
+                                    "%s has "
+                                            + isr
+                                            + " in-sync replica(s), but min.insync.replicas"
+                                            + " requires "
                                             + min
                                             + "; nothing was stored")
                             .with("isr", isr)
@@ -39,7 +41,7 @@ public record PartitionErrors(String topic, int partition, OptionalInt requestEp
             case ProduceOutcome.CorruptBatch(var field, var reason) ->
                     error(
                                     ErrorReason.CORRUPT_BATCH,
-                                    "batch for %s refused: " + field + ": " + reason)
+                                    "batch for %s rejected: " + field + ": " + reason)
                             .withViolation("record_batch." + field, reason);
             case ProduceOutcome.MissingKeys(var count, var indexes) ->
                     error(
@@ -57,39 +59,42 @@ public record PartitionErrors(String topic, int partition, OptionalInt requestEp
                                     ErrorReason.MESSAGE_TOO_LARGE,
                                     "record "
                                             + record
-                                            + " of a batch for %s has "
+                                            + " of a batch for %s is "
                                             + size
-                                            + " bytes decompressed; readers take "
+                                            + " bytes when decompressed, which exceeds the limit of"
+                                            + " "
                                             + limit
-                                            + " at most")
+                                            + " bytes that consumers can read")
                             .with("limit", limit)
                             .withViolation(
                                     "record_batch.records", "at most " + limit + " bytes each");
             case ProduceOutcome.DecompressedTooLarge(var size, var limit) ->
                     error(
                                     ErrorReason.DECOMPRESSED_SIZE_EXCEEDED,
-                                    size
-                                            + " compressed bytes in a batch for %s become more than"
-                                            + " "
+                                    "a compressed batch of "
+                                            + size
+                                            + " bytes for %s decompresses to more than "
                                             + limit
-                                            + "; send fewer records at once")
+                                            + " bytes; send fewer records per batch")
                             .with("limit", limit)
                             .withViolation("record_batch.records", "at most " + limit + " bytes");
             case ProduceOutcome.InvalidTimestamp(var timestamp, var limit, _) ->
                     error(
                                     ErrorReason.INVALID_TIMESTAMP,
                                     timestamp > limit
-                                            ? "a record for %s is stamped "
+                                            ? "a record for %s has the timestamp "
                                                     + Instant.ofEpochMilli(timestamp)
-                                                    + ", and its leader takes times up to "
+                                                    + ", but the leader currently accepts"
+                                                    + " timestamps only up to "
                                                     + Instant.ofEpochMilli(limit)
-                                                    + " now: the clock of the producer is ahead, or"
-                                                    + " that of the leader behind"
-                                            : "a record for %s is stamped "
+                                                    + ": the producer's clock is ahead, or the"
+                                                    + " leader's clock is behind"
+                                            : "a record for %s has the timestamp "
                                                     + Instant.ofEpochMilli(timestamp)
-                                                    + ", and its leader takes times from "
+                                                    + ", but the leader currently accepts no"
+                                                    + " timestamps before "
                                                     + Instant.ofEpochMilli(limit)
-                                                    + " on now (message.timestamp.before.max.ms)")
+                                                    + " (message.timestamp.before.max.ms)")
                             .with("timestamp_ms", timestamp)
                             .with("limit_ms", limit)
                             .withViolation(
@@ -124,16 +129,16 @@ public record PartitionErrors(String topic, int partition, OptionalInt requestEp
             case ProduceOutcome.UnknownProducerId(var id) ->
                     error(
                                     ErrorReason.UNKNOWN_PRODUCER_ID,
-                                    "%s does not know producer "
+                                    "%s has no state for producer "
                                             + id
-                                            + "; take a new epoch and start at sequence 0")
+                                            + "; bump the producer epoch and restart at sequence 0")
                             .with("producer_id", id);
             case ProduceOutcome.OffsetMismatch(var offset, var end) ->
                     error(
                                     ErrorReason.OFFSET_OUT_OF_RANGE,
-                                    "a batch that begins at offset "
+                                    "the batch starts at offset "
                                             + offset
-                                            + " does not fit %s, which ends at "
+                                            + ", but the log end offset of %s is "
                                             + end
                                             + "; nothing was stored")
                             .with("log_end", end);
@@ -141,27 +146,28 @@ public record PartitionErrors(String topic, int partition, OptionalInt requestEp
             case ProduceOutcome.LogDirFull(var reason) ->
                     error(
                             ErrorReason.LOG_DIR_FULL,
-                            "%s has no room for records: "
+                            "%s has no disk space for records: "
                                     + reason
-                                    + "; nothing was stored, reads go on; free space");
+                                    + "; nothing was stored, and reads still work; free disk"
+                                    + " space");
             case ProduceOutcome.LogDirOffline(_, var outcomeUnknown) ->
                     outcomeUnknown
-                            ? outcomeUnknown("its directory failed or the partition stopped")
+                            ? outcomeUnknown("its data directory failed or the partition stopped")
                             : offline();
             case ProduceOutcome.TimedOut() ->
-                    outcomeUnknown("the acknowledgement did not come in time");
+                    outcomeUnknown("the request timed out before they were acknowledged");
             case ProduceOutcome.Closed(var outcomeUnknown) ->
                     outcomeUnknown
-                            ? outcomeUnknown("it was closed or deleted meanwhile")
+                            ? outcomeUnknown("the partition was closed or deleted")
                             : closed();
         };
     }
 
-    /// The refusal of a fetch.
+    /// Returns the error for a failed fetch.
     public ApiError of(FetchOutcome outcome) {
         return switch (outcome) {
             case FetchOutcome.Data data ->
-                    throw new IllegalStateException("not a refusal: " + data);
+                    throw new IllegalStateException("not an error outcome: " + data);
             case FetchOutcome.OffsetOutOfRange(var offset, var start, var high, _) ->
                     outOfRange(offset, start, high);
             case FetchOutcome.Rejected(var hint) -> notLeader(hint);
@@ -174,21 +180,24 @@ public record PartitionErrors(String topic, int partition, OptionalInt requestEp
         };
     }
 
-    /// The refusal of a question for an offset.
+    /// Returns the error for a failed offset lookup.
     public ApiError of(ListOffsetsOutcome outcome) {
         return switch (outcome) {
             case ListOffsetsOutcome.Found found ->
-                    throw new IllegalStateException("not a refusal: " + found);
+                    throw new IllegalStateException("not an error outcome: " + found);
             case ListOffsetsOutcome.Unknown() ->
-                    error(ErrorReason.INVALID_REQUEST, "%s has no such leader epoch yet");
+                    error(
+                            ErrorReason.INVALID_REQUEST,
+                            "%s has not reached the requested leader epoch yet");
             case ListOffsetsOutcome.Rejected(var hint) -> notLeader(hint);
             case ListOffsetsOutcome.HighWatermarkNotReady() ->
                     error(
                             ErrorReason.HIGH_WATERMARK_NOT_READY,
-                            "the new leader of %s does not know its high watermark yet; repeat");
+                            "the new leader of %s has not established its high watermark yet; retry"
+                                    + " the request");
             case ListOffsetsOutcome.Overloaded(var resource) -> overloaded(resource);
             case ListOffsetsOutcome.Corrupt(var reason) ->
-                    error(ErrorReason.STORED_BATCH_CORRUPT, "%s holds a damaged batch: " + reason)
+                    error(ErrorReason.STORED_BATCH_CORRUPT, "%s has a corrupt batch: " + reason)
                             .with("topic", topic)
                             .with("partition", partition);
             case ListOffsetsOutcome.LogDirOffline(_) -> offline();
@@ -197,46 +206,48 @@ public record PartitionErrors(String topic, int partition, OptionalInt requestEp
         };
     }
 
-    /// An offset that the log does not have.
+    /// Returns the error for an offset outside the log.
     public ApiError outOfRange(long offset, long logStartOffset, long highWatermark) {
         return error(
                         ErrorReason.OFFSET_OUT_OF_RANGE,
                         "offset "
                                 + offset
-                                + " is not in %s, which has "
+                                + " is out of range for %s: the log start offset is "
                                 + logStartOffset
-                                + " to "
+                                + " and the high watermark is "
                                 + highWatermark)
                 .with("log_start", logStartOffset)
                 .with("high_watermark", highWatermark);
     }
 
-    /// Stored bytes that are not a batch.
+    /// Returns the error for a corrupt stored batch.
     ///
-    /// @param nextOffset where reading can go on; empty if that is not known
+    /// @param nextOffset the offset at which reading can resume; empty if it is unknown
     public ApiError corruptBatch(long offset, OptionalLong nextOffset, String corruption) {
-        return corruptBatch(offset, nextOffset, corruption, "read on at " + nextOffset.orElse(0));
+        return corruptBatch(
+                offset,
+                nextOffset,
+                corruption,
+                "to skip it, resume at offset " + nextOffset.orElse(0));
     }
 
-    /// The same for the caller of a `Consume` stream, whose group cannot just read on elsewhere.
+    /// Returns the corrupt-batch error for a `Consume` stream. Its remedy differs, because the
+    /// group's committed offset determines where reading resumes.
     public static ApiError ofGroup(ClientException.CorruptBatch corrupt) {
         var topicPartition = corrupt.partition();
         long next = corrupt.nextOffset().orElse(0);
         var remedy =
-                "skip_corrupt in ConsumeStart leaves it out, or: weir group reset-offsets GROUP"
-                        + " --topic "
-                        + "%s:%d --to-offset %d"
-                                .formatted(
-                                        topicPartition.topic(), topicPartition.partition(), next);
+                "to skip it, set skip_corrupt in ConsumeStart, or run: weir group reset-offsets GROUP --topic %s:%d --to-offset %d"
+                        .formatted(topicPartition.topic(), topicPartition.partition(), next);
         return new PartitionErrors(
                         topicPartition.topic(), topicPartition.partition(), OptionalInt.empty())
                 .corruptBatch(corrupt.offset(), corrupt.nextOffset(), corrupt.detail(), remedy);
     }
 
-    /// @param remedy said if there is a place to read on
+    /// @param remedy appended to the message if `nextOffset` is known
     private ApiError corruptBatch(
             long offset, OptionalLong nextOffset, String corruption, String remedy) {
-        var text = "%s holds a damaged batch at offset " + offset + ": " + corruption;
+        var text = "%s has a corrupt batch at offset " + offset + ": " + corruption;
         var error =
                 error(
                                 ErrorReason.STORED_BATCH_CORRUPT,
@@ -248,30 +259,31 @@ public record PartitionErrors(String topic, int partition, OptionalInt requestEp
         return nextOffset.isEmpty() ? error : error.with("next_offset", nextOffset.getAsLong());
     }
 
-    /// A batch above the limit.
+    /// Returns the error for a batch that exceeds the topic's size limit.
     ApiError tooLarge(long sizeBytes, long limitBytes) {
         return error(
                         ErrorReason.MESSAGE_TOO_LARGE,
                         "a batch of "
                                 + sizeBytes
-                                + " bytes for %s is above the limit of "
+                                + " bytes for %s exceeds the limit of "
                                 + limitBytes
-                                + "; send less at once, or increase the topic's max.message.bytes")
+                                + " bytes; send smaller batches, or increase the topic's"
+                                + " max.message.bytes")
                 .with("limit", limitBytes)
                 .withViolation("max.message.bytes", "at most " + limitBytes + " bytes");
     }
 
     private ApiError readFailed() {
-        return error(ErrorReason.INTERNAL_ERROR, "%s could not be read; the node's log says why");
+        return error(ErrorReason.INTERNAL_ERROR, "failed to read %s; see the node's log");
     }
 
-    /// This node has no open replica that could answer.
+    /// Returns the error for a partition without an available leader.
     public ApiError noLeader() {
-        return error(
-                ErrorReason.NO_LEADER, "no replica of %s can lead it now; repeat a little later");
+        return error(ErrorReason.NO_LEADER, "%s has no leader; retry later");
     }
 
-    /// Another node leads, or the caller's epoch is not the leader's.
+    /// Returns the error for a request that was sent to the wrong node or has the wrong leader
+    /// epoch.
     public ApiError notLeader(NotLeaderHint hint) {
         boolean fenced = requestEpoch.isPresent() && requestEpoch.getAsInt() < hint.leaderEpoch();
         var error =
@@ -280,11 +292,11 @@ public record PartitionErrors(String topic, int partition, OptionalInt requestEp
                                 ErrorReason.FENCED_LEADER_EPOCH,
                                 "leader epoch "
                                         + requestEpoch.getAsInt()
-                                        + " of %s is over; the current one is "
+                                        + " of %s is stale; the current epoch is "
                                         + hint.leaderEpoch())
                         : error(
                                 ErrorReason.NOT_LEADER,
-                                "this node does not lead %s; refresh metadata");
+                                "this node is not the leader of %s; refresh metadata");
         if (hint.leaderId() != PartitionAssignment.NO_LEADER) {
             error = error.with("leader_hint", hint.leaderId());
         }
@@ -292,30 +304,33 @@ public record PartitionErrors(String topic, int partition, OptionalInt requestEp
     }
 
     private ApiError overloaded(String resource) {
-        return error(ErrorReason.NODE_OVERLOADED, "%s is busy: " + resource + "; repeat");
+        return error(
+                ErrorReason.NODE_OVERLOADED,
+                "%s is overloaded (limit reached: " + resource + "); retry the request");
     }
 
     private ApiError offline() {
         return error(
                 ErrorReason.LOG_DIR_OFFLINE,
-                "the directory of %s failed or the partition stopped; the node's log says why");
+                "the data directory of %s failed or the partition stopped; see the node's log");
     }
 
     private ApiError closed() {
         return error(
                 ErrorReason.NO_LEADER,
-                "%s is being closed or deleted on this node; refresh metadata and repeat");
+                "%s is being closed or deleted on this node; refresh metadata and retry");
     }
 
     private ApiError outcomeUnknown(String cause) {
         return error(
                 ErrorReason.OUTCOME_UNKNOWN,
-                "the records were sent to the log of %s but "
+                "the records were submitted to the log of %s, but "
                         + cause
-                        + "; they may or may not stay");
+                        + "; they may or may not be stored");
     }
 
-    /// @param text with `%s` where the partition is named; the rest may hold anything
+    /// @param text the message, with `%s` in place of the partition name; it is not otherwise a
+    ///   format string
     private ApiError error(ErrorReason reason, String text) {
         return ApiError.of(reason, text.replace("%s", topic + "-" + partition));
     }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.error;
 
-/// The errors that end a whole stream.
+/// Creates the errors with which a node closes a whole gRPC stream, after an idle timeout or during
+/// shutdown.
 public final class StreamErrors {
 
     private StreamErrors() {}
@@ -9,14 +10,14 @@ public final class StreamErrors {
     public static ApiError idle(long idleMs) {
         return ApiError.of(
                         ErrorReason.IDLE_STREAM,
-                        "nothing was said on this stream for "
+                        "the stream was closed after being idle for "
                                 + idleMs
-                                + " ms; open it again when needed")
+                                + " ms; open a new one when needed")
                 .with("stream_idle_ms", idleMs);
     }
 
     public static ApiError stopping() {
         return ApiError.of(
-                ErrorReason.NODE_STOPPING, "the node is shutting down; ask another node");
+                ErrorReason.NODE_STOPPING, "the node is shutting down; retry on another node");
     }
 }

@@ -5,12 +5,12 @@ import dev.weir.metadata.common.TopicNameValidator;
 
 import java.util.UUID;
 
-/// Words refusals that are about whole topics.
+/// Creates the [ApiError]s for invalid, unknown, deleted and internal topics.
 public final class TopicErrors {
 
     private TopicErrors() {}
 
-    /// Refuses a name that no topic can have.
+    /// Validates a topic name.
     ///
     /// @throws ApiException `INVALID_TOPIC_NAME`
     public static void requireName(String name) {
@@ -22,43 +22,48 @@ public final class TopicErrors {
                                             + MessageSanitizer.quote(name)
                                             + " ("
                                             + name.length()
-                                            + " characters) is not 1 to 249 of a-z A-Z 0-9 . _ -,"
-                                            + " or is . or ..")
+                                            + " characters) is invalid: it must have 1 to 249"
+                                            + " characters from a-z A-Z 0-9 . _ - and must not be ."
+                                            + " or ..")
                             .withViolation(
-                                    "topic.name", "1 to 249 of a-z A-Z 0-9 . _ -, not . or .."));
+                                    "topic.name",
+                                    "1 to 249 characters from a-z A-Z 0-9 . _ -, and not . or .."));
         }
     }
 
-    /// There is no topic of this name.
+    /// Returns the error for a topic name that does not exist.
     public static ApiError unknown(String name) {
         return ApiError.of(
                 ErrorReason.UNKNOWN_TOPIC_OR_PARTITION,
                 "there is no topic "
                         + MessageSanitizer.quote(name)
-                        + "; 'weir topic list' shows those there are, 'weir topic create NAME'"
-                        + " makes one");
+                        + "; list the topics with 'weir topic list', or create it with 'weir topic"
+                        + " create NAME'");
     }
 
-    /// There is no topic of this id, or the caller may not know of it.
+    /// Returns the error for a topic ID that does not exist or that the caller is not authorized to
+    /// see.
     public static ApiError unknown(UUID id) {
         return ApiError.of(
                 ErrorReason.UNKNOWN_TOPIC_ID,
-                "there is no topic with id " + id + " that you may use; ask for it by name");
+                "there is no topic with id "
+                        + id
+                        + ", or you are not authorized to access it; look up the topic by name");
     }
 
-    /// The topic was there when the request came.
+    /// Returns the error for a topic that was deleted while the request was being processed.
     public static ApiError deleted(String name) {
         return ApiError.of(
                 ErrorReason.UNKNOWN_TOPIC_OR_PARTITION,
                 "topic "
                         + MessageSanitizer.quote(name)
-                        + " was deleted just now; if there is a new one of this name, ask again");
+                        + " was deleted during the request; retry if it has been re-created");
     }
 
-    /// The topic is one that only Weir changes.
+    /// Returns the error for an attempt to modify an internal topic.
     public static ApiError internal(String name) {
         return ApiError.of(
                 ErrorReason.ACL_DENIED,
-                "topic " + MessageSanitizer.quote(name) + " is Weir's own; it may be read");
+                "topic " + MessageSanitizer.quote(name) + " is internal and read-only");
     }
 }

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Every refusal, once: its reason and its words.
+/// The protocol-independent errors that a node returns to clients.
 ///
-/// [dev.weir.broker.error.ErrorReason] is the table that `docs/errors.md` is made from. How a
-/// refusal travels is a door's matter.
+/// [dev.weir.broker.error.ErrorReason] lists the error codes and is the source of
+/// `docs/reference/errors.md`. An [ApiError] adds a message and details to a reason, and an
+/// [ApiException] carries it to the protocol adapter, which encodes it for the wire. The
+/// `...Errors` classes create errors from internal results.
 @NullMarked
 package dev.weir.broker.error;
 

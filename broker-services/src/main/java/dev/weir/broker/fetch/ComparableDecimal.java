@@ -21,7 +21,7 @@ record ComparableDecimal(int signum, String digits, long exponent)
     /// Written exponents are capped at this magnitude.
     private static final long MAX_EXPONENT = 100_000_000_000_000_000L;
 
-    /// Returns the number that `text` is, or empty if it is not one.
+    /// Parses a decimal number, or returns empty if `text` is not one.
     static Optional<ComparableDecimal> parse(String text) {
         var parts = SYNTAX.matcher(text);
         if (!parts.matches()) {

@@ -29,35 +29,39 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// Finds who serves the subscriptions of one fetch stream, and brings what other nodes push: one
-/// upstream stream a leader. When a leader is one no more, its subscriptions go on at their
-/// positions with the next; the reader notices nothing but the pause. [LeaderRetryPolicy] has the
-/// rules.
+/// Routes the subscriptions of one client fetch stream to their partition leaders, and relays the
+/// batches that remote leaders push.
 ///
-/// **Threading:** everything in the stream's turns.
+/// It opens one upstream stream per remote leader. When leadership changes, the affected
+/// subscriptions resume at their current offsets on the new leader, so the consumer notices only a
+/// pause. [LeaderRetryPolicy] decides when to retry and when to give up.
+///
+/// Not thread-safe: all state is accessed in the fetch stream's mailbox.
 public final class FetchForwarder implements UpstreamFetchStream.Listener<FetchSubscription> {
 
     private static final Logger LOG = LoggerFactory.getLogger(FetchForwarder.class);
 
-    /// The stream.
+    /// The operations that the forwarder needs from the fetch stream that owns it.
     public interface StreamCallbacks {
 
-        /// Runs an event in the stream's turns; every turn ends with [FetchForwarder#pump].
+        /// Runs `event` in the stream's mailbox. Every turn (one run of the mailbox) must end with
+        /// [FetchForwarder#pump].
         void execute(Runnable event);
 
-        /// A replica here leads: read on there.
+        /// Serves the subscription from `replica`, the leader on this node.
         void serveLocally(FetchSubscription subscription, Partition replica);
 
-        /// A subscription that another node serves begins where it stands now.
+        /// Called when a remote leader has resolved the subscription's start offset, which is now
+        /// [FetchSubscription#nextOffset].
         void onStarted(FetchSubscription subscription, ReadBounds bounds);
 
-        /// Another node sent batches.
+        /// Called with record batches that a remote leader pushed.
         void onBatches(FetchSubscription subscription, ByteBuffer batches, ReadBounds bounds);
 
-        /// Nobody can serve it.
+        /// Ends a subscription that cannot be served.
         void end(FetchSubscription subscription, ApiError error);
 
-        /// What may be pushed now, in bytes; 0: nothing.
+        /// Returns the number of bytes that may be pushed to the consumer now, or 0 if none.
         long pushableBytes();
     }
 
@@ -66,10 +70,10 @@ public final class FetchForwarder implements UpstreamFetchStream.Listener<FetchS
     private final Principal principal;
     private final StreamCallbacks stream;
 
-    /// Those that nobody serves now.
+    /// The subscriptions that are waiting for a leader.
     private final Set<FetchSubscription> searching = new LinkedHashSet<>();
 
-    /// Those that another node serves.
+    /// The subscriptions that another node serves.
     private final Map<FetchSubscription, UpstreamFetchStream<FetchSubscription>> forwarded =
             new LinkedHashMap<>();
 
@@ -89,7 +93,8 @@ public final class FetchForwarder implements UpstreamFetchStream.Listener<FetchS
         this.stream = stream;
     }
 
-    /// Finds who serves a subscription.
+    /// Sends a subscription to its partition's leader, waits for a leader, or ends the
+    /// subscription, as its retry policy decides.
     public void route(FetchSubscription subscription) {
         switch (subscription
                 .retryPolicy()
@@ -108,16 +113,17 @@ public final class FetchForwarder implements UpstreamFetchStream.Listener<FetchS
         }
     }
 
-    /// Who served a subscription does not lead, or cannot say yet: another one is looked for.
+    /// Starts looking for a new leader because the subscription's node is not the leader, is not
+    /// ready, or is unreachable.
     ///
-    /// @param error if it said so
+    /// @param error the node's rejection, or null if it sent none
     public void onLeaderLost(FetchSubscription subscription, @Nullable ApiError error) {
         forwarded.remove(subscription);
         subscription.onSourceLost(error);
         awaitLeader(subscription);
     }
 
-    /// A subscription ended.
+    /// Stops routing a subscription that has ended.
     public void remove(FetchSubscription subscription) {
         searching.remove(subscription);
         unsubscribeUpstream(subscription);
@@ -131,7 +137,8 @@ public final class FetchForwarder implements UpstreamFetchStream.Listener<FetchS
         upstreams.clear();
     }
 
-    /// Passes on what is held while the reader takes it, and lets the leaders push more.
+    /// Delivers buffered pushes while the consumer has credit, and grants the remote leaders more
+    /// credit.
     public void pump() {
         if (upstreams.isEmpty()) {
             return;
@@ -189,7 +196,7 @@ public final class FetchForwarder implements UpstreamFetchStream.Listener<FetchS
     public void onEnded(UpstreamFetchStream<FetchSubscription> upstream, Throwable cause) {
         stream.execute(
                 () -> {
-                    LOG.debug("fetching from node {} ended", upstream.nodeId(), cause);
+                    LOG.debug("Fetch stream to node {} ended", upstream.nodeId(), cause);
                     upstreams.remove(upstream.nodeId(), upstream);
                     upstream.takeAll().forEach(subscription -> onLeaderLost(subscription, null));
                 });
@@ -231,7 +238,7 @@ public final class FetchForwarder implements UpstreamFetchStream.Listener<FetchS
             last = batch;
         }
         if (last == null) {
-            throw new IllegalStateException("a push without a batch");
+            throw new IllegalStateException("the leader's push contains no record batch");
         }
         return last.nextOffset();
     }

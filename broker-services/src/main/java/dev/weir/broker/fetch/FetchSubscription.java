@@ -17,11 +17,13 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.OptionalInt;
 
-/// One subscription of a fetch stream: a reading position, and who serves it. That is a replica
-/// here, with at most one fetch under way, or another node's stream ([FetchForwarder]), or nobody
-/// while the leader is looked for.
+/// The state of one partition's subscription in a fetch stream: its read position and the replica
+/// that serves it.
 ///
-/// **Threading:** owned by the stream's turns.
+/// It is served either by a local replica, with at most one fetch in flight, or by another node
+/// through [FetchForwarder]. While the leader is being looked up, it is not served.
+///
+/// Not thread-safe: accessed only in the stream's mailbox.
 public final class FetchSubscription {
 
     private final int id;
@@ -38,23 +40,23 @@ public final class FetchSubscription {
     private @Nullable Partition replica;
     private @Nullable PendingFetch pending;
 
-    /// What is read.
+    /// The partition to read.
     ///
-    /// @param topic its name, for messages
+    /// @param topic the topic name, for error messages
     public record Target(String topic, TopicIdPartition partition) {}
 
-    /// From which replica the reader wants it.
+    /// The consumer's preferences about which replica serves the subscription.
     ///
-    /// @param rack where the reader runs: a leader elsewhere names a nearer replica; empty: it does
-    ///   not
-    /// @param isFollower whether this node's own is meant, also if it follows
+    /// @param rack the consumer's rack, which lets a leader in another rack name a preferred read
+    ///   replica; empty to read from the leader
+    /// @param isFollower whether to read from this node's replica even if it is a follower
     public record Source(String rack, boolean isFollower) {}
 
-    /// @param id chosen by the reader
-    /// @param start where the reader wants to begin
-    /// @param source who is to serve
-    /// @param leaderEpoch highest epoch that the reader has seen
-    /// @param maxBytes upper bound of one push
+    /// Creates a subscription that is not served yet.
+    ///
+    /// @param id the subscription id, chosen by the consumer
+    /// @param leaderEpoch the highest leader epoch that the consumer has seen, if any
+    /// @param maxBytes the size limit of one push
     public FetchSubscription(
             int id,
             Target target,
@@ -74,7 +76,6 @@ public final class FetchSubscription {
         return id;
     }
 
-    /// Its topic's name.
     public String topic() {
         return target.topic;
     }
@@ -83,7 +84,8 @@ public final class FetchSubscription {
         return target.partition;
     }
 
-    /// Where the reader wants to go on: where reading stands, once it has begun.
+    /// Returns where to resume reading: the current offset once the subscription has started,
+    /// otherwise the requested start.
     ReadStart start() {
         return started ? new ReadStart.At(nextOffset) : start;
     }
@@ -96,24 +98,24 @@ public final class FetchSubscription {
         return maxBytes;
     }
 
-    /// The replica here that serves it.
+    /// Returns the local replica that serves this subscription.
     ///
-    /// @throws IllegalStateException if none does
+    /// @throws IllegalStateException if there is none
     Partition replica() {
         if (replica == null) {
-            throw new IllegalStateException("not served here");
+            throw new IllegalStateException("the subscription is not served by a local replica");
         }
         return replica;
     }
 
-    /// Who is to serve it next.
     LeaderRetryPolicy retryPolicy() {
         return retryPolicy;
     }
 
-    /// The node that served it, or was asked to, does not: the leader is looked for again.
+    /// Records that the node that served the subscription, or was asked to, does not serve it, so
+    /// the leader must be looked up again.
     ///
-    /// @param rejection if there was one
+    /// @param rejection the node's error, or null if it sent none
     void onSourceLost(@Nullable ApiError rejection) {
         replica = null;
         pending = null;
@@ -124,22 +126,22 @@ public final class FetchSubscription {
                 rejection == null ? -1 : LeaderErrors.epoch(rejection), StreamTimer.nowMs());
     }
 
-    /// Why nobody serves it.
+    /// Returns the error to report if no leader is found: the last rejection, or a no-leader error.
     ApiError rejection() {
         return lastRejection == null ? errors().noLeader() : lastRejection;
     }
 
-    /// From now on a replica here serves it.
+    /// Sets the local replica that serves this subscription from now on.
     public void setReplica(Partition newReplica) {
         replica = newReplica;
     }
 
-    /// Highest epoch that the reader has seen, or was sent.
+    /// Returns the highest leader epoch that the consumer has reported or been sent, if any.
     public OptionalInt leaderEpoch() {
         return lastSeenEpoch < 0 ? OptionalInt.empty() : OptionalInt.of(lastSeenEpoch);
     }
 
-    /// The node that was asked serves it, as leader of this epoch.
+    /// Records that the chosen node serves the subscription in `leaderEpoch`.
     public void onServed(int leaderEpoch) {
         lastSeenEpoch = Math.max(lastSeenEpoch, leaderEpoch);
         lastRejection = null;
@@ -154,12 +156,12 @@ public final class FetchSubscription {
         return nextOffset;
     }
 
-    /// Sets where to read on.
+    /// Sets the offset of the next record to read.
     public void seek(long offset) {
         nextOffset = offset;
     }
 
-    /// Whether the reader was told where it begins.
+    /// Returns whether the consumer has been sent its start offset.
     public boolean isStarted() {
         return started;
     }
@@ -173,22 +175,22 @@ public final class FetchSubscription {
         return ended;
     }
 
-    /// Starts a fetch at the position.
+    /// Starts a fetch from the local replica at [#nextOffset].
     ///
-    /// @param creditBytes the stream's credit
-    /// @param wait whether to be parked until there is something
+    /// @param creditBytes the stream's remaining flow-control credit
+    /// @param wait whether the fetch waits until records are available
     public void fetch(long creditBytes, boolean wait, FetchListener listener) {
         int bytes = (int) Math.max(1, Math.min(maxBytes, creditBytes));
         var command = new FetchParams(nextOffset, bytes, leaderEpoch(), wait, source.isFollower());
         pending = replica().fetch(command, listener);
     }
 
-    /// The fetch under way was answered.
+    /// Records that the in-flight fetch has completed.
     public void onFetchCompleted() {
         pending = null;
     }
 
-    /// Nothing more is read; a fetch under way is withdrawn.
+    /// Ends the subscription and cancels the in-flight fetch, if any.
     public void end() {
         ended = true;
         if (pending != null) {

@@ -18,14 +18,16 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
 
-/// Selects records by words, a regular expression or a comparison. Thread-safe.
+/// A filter for record searches that matches records by words, a regular expression or a field
+/// comparison. Thread-safe.
 ///
 /// The cost of testing a record is known beforehand, in *steps*: the record's size in bytes times a
 /// factor that depends on the filter. A step takes at most some tens of nanoseconds. A record that
 /// would take more than [#MAX_STEPS_PER_RECORD] is not tested.
 public final class RecordSearchFilter {
 
-    /// Allows any regular expression of up to about 90 instructions on a record of 1 MiB.
+    /// The cost limit for one record. It allows any regular expression of up to about 90
+    /// instructions on a record of 1 MiB.
     public static final long MAX_STEPS_PER_RECORD = 100_000_000;
 
     /// The maximum length of a filter, in UTF-16 code units.
@@ -43,11 +45,11 @@ public final class RecordSearchFilter {
             Pattern.compile(
                     "\\s*(key|value|header)((?:\\.[^\\s.=!<>]+)*)\\s*(==|!=|<=|>=|<|>)\\s*(.+?)\\s*");
 
-    /// One that somebody has yet to end.
+    /// Matches a comparison that lacks its right-hand operand.
     private static final Pattern INCOMPLETE_COMPARISON =
             Pattern.compile("\\s*(key|value|header)(\\.[^\\s.=!<>]+)*\\s*[=!<>]=?\\s*");
 
-    /// Words, and what stands in quotes as one.
+    /// Matches one search term: a quoted phrase or a single word.
     private static final Pattern WORD = Pattern.compile("\"([^\"]+)\"|(\\S+)");
 
     private final Predicate<Record> predicate;
@@ -119,7 +121,7 @@ public final class RecordSearchFilter {
             return new RecordSearchFilter(predicate, 1);
         }
         if (INCOMPLETE_COMPARISON.matches(text)) {
-            throw invalid("is not finished: what is it to be compared with?");
+            throw invalid("is incomplete: add a value after the comparison operator");
         }
         return words(lowerCase(text));
     }
@@ -128,7 +130,7 @@ public final class RecordSearchFilter {
         return new ApiException(ApiError.badField("filter", reason));
     }
 
-    /// All of them, wherever each is.
+    /// Returns a filter that requires every term to occur somewhere in the key, value or headers.
     private static RecordSearchFilter words(String text) {
         var words = new ArrayList<String>();
         var found = WORD.matcher(text);
@@ -207,7 +209,7 @@ public final class RecordSearchFilter {
             if (found == null) {
                 return false;
             }
-            // As numbers if both are, otherwise as text.
+            // Compare numerically if both sides are numbers, otherwise as text.
             int order =
                     number.flatMap(
                                     right ->
@@ -218,7 +220,8 @@ public final class RecordSearchFilter {
         };
     }
 
-    /// A JSON field as text; `null` if there is none, or the value is no JSON.
+    /// Returns a JSON field as text, or null if the field is missing or `json` is not JSON. An
+    /// empty path selects the whole text.
     private static @Nullable String field(String json, List<String> path) {
         return path.getFirst().isEmpty() ? json : JsonFieldExtractor.find(json, path);
     }

@@ -8,22 +8,22 @@ import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.OffsetQuery;
 
-/// Finds where the subscriptions of a stream begin: a replica here is asked for the offset that was
-/// meant, or whether the one that was named exists.
+/// Resolves the start offset of a fetch subscription on the local replica. It looks up a symbolic
+/// position, such as earliest or a timestamp, or checks that an explicit offset is in range.
 ///
-/// **Threading:** everything in the stream's turns.
+/// Not thread-safe: used only in the fetch stream's mailbox.
 public final class StartOffsetResolver {
 
-    /// The stream.
+    /// The operations that the resolver needs from the fetch stream that owns it.
     public interface StreamCallbacks {
 
-        /// Runs an event in the stream's turns.
+        /// Runs `event` in the stream's mailbox.
         void execute(Runnable event);
 
-        /// A subscription begins where it stands now.
+        /// Starts the subscription at its resolved offset, [FetchSubscription#nextOffset].
         void begin(FetchSubscription subscription, ReadBounds bounds);
 
-        /// The replica does not serve it.
+        /// Called when the replica rejects the lookup or the offset.
         void onRejected(FetchSubscription subscription, ApiError error);
     }
 
@@ -33,13 +33,14 @@ public final class StartOffsetResolver {
         this.stream = stream;
     }
 
-    /// Asks the replica that serves the subscription.
+    /// Resolves the start offset asynchronously and reports the result to the callbacks. The
+    /// subscription must have a local replica.
     public void resolve(FetchSubscription subscription) {
         switch (subscription.start()) {
             case ReadStart.Lookup(var query) -> listOffsets(subscription, query);
             case ReadStart.At(long offset) -> {
                 subscription.seek(offset);
-                // One byte asks for as little as there is: this only proves that the offset exists.
+                // Fetch as little as possible: this only checks that the offset exists.
                 subscription.fetch(1, false, o -> stream.execute(() -> onProbed(subscription, o)));
             }
         }

@@ -11,7 +11,8 @@ import dev.weir.broker.group.classic.core.ClassicProtocol;
 import dev.weir.broker.group.classic.core.Generation;
 import dev.weir.broker.group.classic.core.OpaqueBytes;
 
-/// Classic groups as they are written down. Stateless.
+/// Converts the members and generations of classic groups to and from the protobuf values stored in
+/// `__consumer_offsets`. Stateless.
 final class ClassicRecordCodec {
 
     private ClassicRecordCodec() {}

@@ -25,39 +25,43 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 
-/// Single questions to a group's coordinator, wherever it is.
+/// Sends a request to a group's coordinator, on this node or another, and retries if the
+/// coordinator changes.
 ///
-/// @param router finds it
-/// @param partitions the node's replicas
+/// @param router finds the group's coordinator
+/// @param partitions this node's replicas
 public record CoordinatorClient(GroupRouter router, PartitionRegistry partitions) {
 
-    /// One question.
+    /// A request in both its local and its remote form.
     ///
-    /// @param event what it is to a coordinator here, made for the call's number
-    /// @param resultMapper from what a coordinator here says; called by its thread
-    /// @param remote the same question to another node
+    /// @param event creates the event for a local coordinator from the call id
+    /// @param resultMapper converts a local coordinator's response; called on the coordinator
+    ///   thread
+    /// @param remote the same request for a coordinator on another node
     public record Request<A>(
             String group,
             LongFunction<GroupEvent> event,
             Function<GroupEffect, CompletionStage<A>> resultMapper,
             RemoteQuery<A> remote) {}
 
-    /// The group that a coordinator was asked for.
+    /// Returns the group in the response to a describe request.
+    ///
+    /// @throws IllegalStateException if `effect` is not such a response
     public static GroupSnapshot snapshotOf(GroupEffect effect) {
         if (effect instanceof GroupEffect.DescribeResponse(_, var group)) {
             return group;
         }
-        throw new IllegalStateException("a group was asked for, not " + effect);
+        throw new IllegalStateException("expected a DescribeResponse but got " + effect);
     }
 
-    /// Asks, again while the coordinator changes. The group may be new.
+    /// Sends a request for a group that need not exist yet, retrying while the coordinator changes.
     ///
-    /// @return fails with an [ApiException]
+    /// @return the response; fails with an [ApiException]
     public <A> CompletionStage<A> call(RequestContext caller, Request<A> request) {
         return call(caller, request, router::partition, ApiLimits.ACK_TIMEOUT_MS);
     }
 
-    /// The same of a group that must have been there before, for so long at most.
+    /// Like [#call], but for a group that must already exist, and waits at most `maxTimeoutMs`.
     public <A> CompletionStage<A> callExisting(
             RequestContext caller, Request<A> request, long maxTimeoutMs) {
         return call(caller, request, router::partitionOfExisting, maxTimeoutMs);

@@ -22,10 +22,10 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/// Lists, describes and deletes groups, and sets their offsets, wherever they are coordinated.
-/// Stateless.
+/// Lists, describes and deletes consumer groups and alters their committed offsets, routing each
+/// request to the group's coordinator. Stateless.
 ///
-/// All calls fail, or throw, an [ApiException] when they are refused.
+/// A rejected call either throws an [ApiException] or returns a stage that fails with one.
 public final class GroupAdminService {
 
     private final GroupRouter groupRouter;
@@ -43,8 +43,8 @@ public final class GroupAdminService {
         this.bounds = new LogBoundsFetcher(groupRouter.forwarding(), router.partitions());
     }
 
-    /// The groups that the caller may see, by name. For another node, those that this one
-    /// coordinates.
+    /// Lists the groups that the caller may describe, sorted by name. A request forwarded by
+    /// another node gets all groups that this node coordinates, and only those.
     public CompletionStage<List<GroupSummary>> list(RequestContext caller) {
         if (caller.isForwarded()) {
             return listLocal().thenApply(GroupAdminService::byName);
@@ -96,6 +96,8 @@ public final class GroupAdminService {
                                         .toList());
     }
 
+    /// Describes a group, including the log bounds of its partitions unless the request was
+    /// forwarded. Fails with `UNKNOWN_GROUP` if the group does not exist.
     public CompletionStage<GroupDetails> describe(String group, RequestContext caller) {
         validateAndAuthorize(group, caller, Operation.DESCRIBE);
         var description =
@@ -112,7 +114,8 @@ public final class GroupAdminService {
                                                         groupRouter.metadata().image())),
                                 remote.describe(group)),
                         ApiLimits.ACK_TIMEOUT_MS);
-        // The node that a client asked adds what the partitions' leaders know.
+        // The node that received the client's request adds the log bounds from the partition
+        // leaders.
         return caller.isForwarded()
                 ? description
                 : description.thenCompose(found -> withBounds(found, caller.principal()));
@@ -126,7 +129,7 @@ public final class GroupAdminService {
                 .thenApply(knownBounds -> group.withBounds(image, knownBounds));
     }
 
-    /// Forgets a group without members.
+    /// Deletes a group, which must have no members.
     public CompletionStage<Void> delete(String group, RequestContext caller) {
         validateAndAuthorize(group, caller, Operation.DELETE);
         return coordinatorClient.callExisting(
@@ -139,12 +142,12 @@ public final class GroupAdminService {
                 ApiLimits.ACK_TIMEOUT_MS);
     }
 
-    /// How far a group is to have got in a partition.
+    /// An offset to commit for one partition.
     public record OffsetToSet(PartitionKey partition, CommittedOffset offset) {}
 
-    /// Sets offsets of partitions that no member has. The group may be new.
+    /// Sets committed offsets for partitions that no member owns. The group need not exist yet.
     ///
-    /// @param removed partitions whose offsets are forgotten
+    /// @param removed the partitions whose committed offsets are deleted
     public CompletionStage<Void> setOffsets(
             String group,
             Collection<OffsetToSet> requested,

@@ -10,19 +10,19 @@ import dev.weir.broker.group.core.GroupError;
 import dev.weir.metadata.common.GroupIdValidator;
 import dev.weir.metadata.image.ClusterImage;
 
-/// Words refusals that are about groups, and refuses what no group can have.
+/// Validates the fields of consumer group requests and builds the API errors for group operations.
 public final class GroupApiErrors {
 
     private static final int MAX_NAME_LENGTH = 255;
 
-    /// Characters beside a committed offset.
+    /// The maximum length of the metadata of a committed offset, in characters.
     public static final int MAX_METADATA_LENGTH = 4_096;
 
     private GroupApiErrors() {}
 
-    /// Refuses a name that no group can have.
+    /// Validates a group id.
     ///
-    /// @throws ApiException `INVALID_REQUEST`
+    /// @throws ApiException `INVALID_REQUEST` if it is invalid
     public static void requireName(String name) {
         var problem = GroupIdValidator.validate(name);
         if (problem.isPresent()) {
@@ -30,10 +30,11 @@ public final class GroupApiErrors {
         }
     }
 
-    /// Refuses what is too long to be written down, or would be unreadable.
+    /// Checks that a text field has `minLength` to 255 characters, inclusive, and no control
+    /// characters, so that it can be stored and displayed.
     ///
-    /// @param field the text's name in a request
-    /// @throws ApiException `INVALID_REQUEST`
+    /// @param field the name of the field in the request
+    /// @throws ApiException `INVALID_REQUEST` if it does not
     public static void requireText(String field, String value, int minLength) {
         boolean isValid =
                 value.length() >= minLength
@@ -51,9 +52,9 @@ public final class GroupApiErrors {
         }
     }
 
-    /// Refuses an offset that no group can commit.
+    /// Validates an offset to commit.
     ///
-    /// @throws ApiException `INVALID_REQUEST`
+    /// @throws ApiException `INVALID_REQUEST` if the offset is negative or its metadata is too long
     public static void requireOffset(CommittedOffset committed) {
         if (committed.offset() < 0) {
             throw new ApiException(
@@ -74,38 +75,40 @@ public final class GroupApiErrors {
         }
     }
 
-    /// The refusal of a coordinator.
+    /// Converts a coordinator's error to an API error.
     public static ApiError of(GroupError rejection, String group) {
         var name = "group " + MessageSanitizer.quote(group);
         return switch (rejection) {
-            case UNKNOWN_GROUP -> ApiError.of(ErrorReason.UNKNOWN_GROUP, "there is no " + name);
+            case UNKNOWN_GROUP -> ApiError.of(ErrorReason.UNKNOWN_GROUP, name + " does not exist");
             case UNKNOWN_MEMBER ->
                     ApiError.of(
                             ErrorReason.UNKNOWN_MEMBER,
-                            name + " does not know the member any more; join again without its id");
+                            "the member is no longer in " + name + "; rejoin without a member id");
             case MEMBER_MOVED ->
                     ApiError.of(
                             ErrorReason.MEMBER_MOVED,
-                            "the member of " + name + " has joined on another stream");
+                            "the member has joined "
+                                    + name
+                                    + " on another stream, which replaces this one");
             case FENCED_EPOCH ->
                     ApiError.of(
                             ErrorReason.FENCED_MEMBER_EPOCH,
-                            "the member of "
-                                    + name
-                                    + " sent an epoch that it was not given; join again");
+                            "the member epoch is not valid in " + name + "; rejoin the group");
             case REBALANCE_TIMED_OUT ->
                     ApiError.of(
                             ErrorReason.REBALANCE_TIMED_OUT,
-                            "the member of "
+                            "the member did not release its revoked partitions within the rebalance"
+                                    + " timeout of "
                                     + name
-                                    + " did not let go of partitions in time; join again");
+                                    + "; rejoin the group");
             case INSTANCE_ID_IN_USE ->
                     ApiError.of(
                             ErrorReason.INSTANCE_ID_IN_USE,
-                            "a live member of " + name + " has this instance id");
+                            "the instance id is already in use by an active member of " + name);
             case GROUP_FULL ->
                     ApiError.of(
-                            ErrorReason.GROUP_FULL, name + " has as many members as it may have");
+                            ErrorReason.GROUP_FULL,
+                            name + " has reached the maximum number of members");
             case COORDINATOR_FULL ->
                     ApiError.of(
                             ErrorReason.GROUP_FULL,
@@ -123,24 +126,23 @@ public final class GroupApiErrors {
                     ApiError.of(
                             ErrorReason.GROUP_NOT_EMPTY,
                             name
-                                    + " has members of Kafka's classic protocol, which share the"
-                                    + " partitions by themselves; stop them first, or choose"
-                                    + " another group");
+                                    + " has members that use Kafka's classic group protocol; stop"
+                                    + " them first, or choose another group");
         };
     }
 
-    /// A member commits in a partition that is not its own, or no longer.
+    /// Returns the error for a commit to a partition that the member does not own.
     static ApiError notOwner(String group) {
         return ApiError.of(
                 ErrorReason.FENCED_MEMBER_EPOCH,
-                "the partition is no longer the member's in group "
+                "the member no longer owns the partition in group "
                         + MessageSanitizer.quote(group));
     }
 
-    /// The refusal of a node that does not coordinate the group.
+    /// Returns the `NOT_COORDINATOR` error of a node that does not coordinate the group.
     ///
-    /// @param image names the newest leader epoch of the group's partition, so that who asked
-    ///   believes no older image
+    /// @param image supplies the latest leader epoch of the group's partition, which the error
+    ///   carries so that the requester ignores older metadata
     public static ApiError notCoordinator(String group, ClusterImage image) {
         var error = notCoordinator(group);
         var topic = OffsetsTopic.find(image);
@@ -151,17 +153,19 @@ public final class GroupApiErrors {
         return error.with("epoch", topic.get().partitions().get(partition).leaderEpoch());
     }
 
-    /// Nobody coordinates the group, as far as is known here.
+    /// Returns the `NOT_COORDINATOR` error for a group with no known coordinator.
     public static ApiError notCoordinator(String group) {
         return ApiError.of(
                 ErrorReason.NOT_COORDINATOR,
-                "group " + MessageSanitizer.quote(group) + " is changing its coordinator; repeat");
+                "the coordinator of group "
+                        + MessageSanitizer.quote(group)
+                        + " is changing; retry");
     }
 
-    /// A node did not say which groups it coordinates.
+    /// Returns the error for a node that could not list the groups that it coordinates.
     public static ApiError coordinatorUnavailable(int nodeId) {
         return ApiError.of(
                 ErrorReason.NOT_COORDINATOR,
-                "node " + nodeId + " does not tell its groups now; repeat");
+                "the group coordinator on node " + nodeId + " is unavailable; retry");
     }
 }

@@ -32,12 +32,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 
-/// Coordinates the groups whose partition of [OffsetsTopic] this node leads.
+/// Coordinates the consumer groups whose `__consumer_offsets` partition ([OffsetsTopic]) this node
+/// leads.
 ///
-/// **Threading:** any thread may call; everything is done, and every listener called, on one thread
-/// of its own. Groups need little of it: their members' records go another way.
+/// Thread-safe. All work and all listener calls run on one dedicated thread. One thread is enough
+/// because the records that members consume do not pass through it.
 ///
-/// **Bound:** its queue holds what streams and calls have under way, which their owners bound.
+/// The thread's queue holds only the in-flight events of streams and calls, which their owners
+/// bound.
 public final class GroupCoordinator implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupCoordinator.class);
@@ -45,7 +47,7 @@ public final class GroupCoordinator implements AutoCloseable {
     /// The longest pause between two checks for timeouts. A known deadline shortens it.
     private static final long TICK_MS = 100;
 
-    /// How often offsets are looked through for those that nobody came back for.
+    /// The interval between scans for expired offsets.
     private static final long EXPIRY_CHECK_INTERVAL_MS = 10 * 60 * 1000L;
 
     private final int nodeId;
@@ -61,12 +63,12 @@ public final class GroupCoordinator implements AutoCloseable {
     private final ImageSubscription subscription;
     private boolean isTickScheduled;
 
-    /// Begins to follow the metadata.
+    /// Creates the coordinator and subscribes to metadata changes.
     ///
-    /// @param nodeId this node
-    /// @param partitions the node's replicas
-    /// @param memory bounds the groups of all partitions together
-    /// @param mayExpire whether the node's wall clock may decide that something is old
+    /// @param nodeId this node's id
+    /// @param partitions this node's replicas
+    /// @param memory the memory budget shared by the groups of all partitions
+    /// @param mayExpire whether this node's wall clock is reliable enough to expire offsets
     public GroupCoordinator(
             int nodeId,
             MetadataSource metadata,
@@ -95,16 +97,16 @@ public final class GroupCoordinator implements AutoCloseable {
         subscription = metadata.subscribe(new MetadataListener());
     }
 
-    /// Gives a stream or call its number.
+    /// Returns a new, unique id for a stream or call.
     public long nextCallId() {
         return lastCallId.incrementAndGet();
     }
 
-    /// Tells a group's coordinator of an event.
+    /// Submits an event for a group to the coordinator thread.
     ///
-    /// @param event made for the number of the stream or call
-    /// @param listener hears all that comes of it, and of later events with the same number; or
-    ///   that this node does not coordinate the group
+    /// @param event an event that carries `callId`
+    /// @param listener receives the effects of this event and of later events with the same call
+    ///   id, or is notified that this node is not the coordinator
     public void submit(String group, long callId, GroupEvent event, GroupListener listener) {
         execute(
                 () -> {
@@ -122,7 +124,8 @@ public final class GroupCoordinator implements AutoCloseable {
                 });
     }
 
-    /// All groups whose partition this node leads; empty while it still reads some of them.
+    /// Returns snapshots of all groups that this node coordinates, or empty while some of them are
+    /// still loading.
     public CompletableFuture<Optional<List<GroupSnapshot>>> groups() {
         var groups = new CompletableFuture<Optional<List<GroupSnapshot>>>();
         execute(
@@ -150,7 +153,8 @@ public final class GroupCoordinator implements AutoCloseable {
         return true;
     }
 
-    /// Ends all coordination here. Streams hear that their group has moved.
+    /// Stops coordinating all groups. Open streams and calls are notified that this node is no
+    /// longer the coordinator.
     @Override
     public void close() {
         subscription.close();
@@ -164,7 +168,7 @@ public final class GroupCoordinator implements AutoCloseable {
                     try {
                         task.run();
                     } catch (RuntimeException e) {
-                        LOG.error("a coordinator of groups failed", e);
+                        LOG.error("Unexpected error in the group coordinator", e);
                     }
                 });
     }
@@ -255,13 +259,13 @@ public final class GroupCoordinator implements AutoCloseable {
 
     private GroupTime now() {
         return new GroupTime(
-                // Members cannot be heard while this process is paused.
+                // Exclude process pauses: heartbeats cannot be received during them.
                 PauseDetector.instance().runningMs(),
                 System.currentTimeMillis(),
                 mayExpire.getAsBoolean());
     }
 
-    /// Follows the newest image only, however many come at once.
+    /// Applies only the latest metadata image, coalescing changes that arrive together.
     private final class MetadataListener implements ImageListener {
 
         @Override

@@ -19,10 +19,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// All that is known of a group.
+/// The full description of a consumer group: its state, members, and progress in each partition.
 ///
-/// @param coordinator the node that coordinates it
-/// @param partitions that are subscribed to or have a committed offset, by topic and number
+/// @param coordinator the node id of the group's coordinator
+/// @param partitions the partitions that are subscribed to or have a committed offset, sorted by
+///   topic and partition number
 public record GroupDetails(
         String group,
         GroupSummary.State state,
@@ -32,11 +33,12 @@ public record GroupDetails(
         List<PartitionProgress> partitions,
         GroupProtocolInfo protocolInfo) {
 
-    /// One member.
+    /// A member of the group.
     ///
-    /// @param isConnected whether its stream is open; else it is waited for
-    /// @param isStandby whether it owns nothing because others own it all
-    /// @param host where it calls from; empty if that is not known
+    /// @param isConnected whether its stream is open; if not, the group is waiting for it to
+    ///   reconnect
+    /// @param isStandby whether it owns no partitions because other members own them all
+    /// @param host the client's host; empty if unknown
     public record Member(
             String memberId,
             String instanceId,
@@ -47,12 +49,12 @@ public record GroupDetails(
             GroupSubscription subscription,
             String host) {}
 
-    /// How far the group got in a partition.
+    /// The group's progress in one partition.
     ///
-    /// @param owner member id; empty if there is none
-    /// @param committedOffset empty if nothing was ever committed
-    /// @param metadata the committer's own words
-    /// @param bounds what there is to read; empty while no leader tells
+    /// @param owner the id of the member that owns the partition; empty if there is none
+    /// @param committedOffset empty if no offset was committed
+    /// @param metadata the application's metadata for the committed offset
+    /// @param bounds the partition's log bounds; empty if its leader did not report them
     public record PartitionProgress(
             String topic,
             int partition,
@@ -61,7 +63,7 @@ public record GroupDetails(
             String metadata,
             Optional<LogBounds> bounds) {
 
-        /// Which partition it is; empty if its topic is gone.
+        /// Returns the partition's id, or empty if its topic was deleted.
         Optional<TopicIdPartition> id(ClusterImage image) {
             return image.topics()
                     .topic(topic)
@@ -79,10 +81,10 @@ public record GroupDetails(
         }
     }
 
-    /// What a coordinator knows: all but what the partitions' leaders do.
+    /// Creates a description from the coordinator's state, without log bounds.
     ///
-    /// @param nodeId the coordinator
-    /// @param image names the topics
+    /// @param nodeId the coordinator's node id
+    /// @param image resolves topic ids to names
     public static GroupDetails of(GroupSnapshot group, int nodeId, ClusterImage image) {
         var owners = group.owners();
         var partitions = new ArrayList<PartitionProgress>();
@@ -135,10 +137,10 @@ public record GroupDetails(
                 Optional.empty());
     }
 
-    /// The same with where the partitions end.
+    /// Returns a copy with the partitions' log bounds filled in.
     ///
-    /// @param image finds the partitions by their topics' names
-    /// @param bounds as far as their leaders told
+    /// @param image resolves topic names to ids
+    /// @param bounds the bounds that the leaders reported; partitions may be missing
     public GroupDetails withBounds(ClusterImage image, Map<TopicIdPartition, LogBounds> bounds) {
         return new GroupDetails(
                 group,

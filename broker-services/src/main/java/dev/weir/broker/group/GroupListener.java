@@ -3,15 +3,16 @@ package dev.weir.broker.group;
 
 import dev.weir.broker.group.core.GroupEffect;
 
-/// Hears what a coordinator has to say to one stream or call.
+/// Receives the group coordinator's responses and notifications for one client stream or call.
 ///
-/// **Threading:** called on the coordinators' thread; must not block.
+/// Called on the coordinator thread; implementations must not block.
 public interface GroupListener {
 
-    /// The next thing, in order. It is committed: no later coordinator says otherwise.
+    /// Receives the next effect, in order. The state behind it is committed, so no later
+    /// coordinator contradicts it.
     void onEffect(GroupEffect effect);
 
-    /// This node does not coordinate the group, or no longer. What was asked and not answered may
-    /// or may not have been done. Nothing follows.
+    /// Called when this node is not, or is no longer, the group's coordinator. Requests without a
+    /// response may or may not have taken effect. No further calls follow.
     void onNotCoordinator();
 }

@@ -31,17 +31,17 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/// One partition of [OffsetsTopic] in the hands of its leader's coordinator: reads it whole, then
-/// appends to it, for one leader epoch.
+/// The coordinator's access to one `__consumer_offsets` partition during one leader epoch. It first
+/// replays the whole log and then appends group records to it.
 ///
-/// **Threading:** the coordinators' thread; everything it reports comes there too.
+/// Not thread-safe: used on the coordinator thread, where its callbacks also run.
 final class GroupLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupLog.class);
 
     private static final int READ_BYTES = 1024 * 1024;
 
-    /// Below what a topic takes, with room for the header.
+    /// The topic's batch size limit, less a margin for the header.
     private static final int MAX_BATCH_BYTES = 1024 * 1024 - 8 * 1024;
 
     private static final long RETRY_MS = 50;
@@ -53,9 +53,10 @@ final class GroupLog {
     private boolean isAppending;
     private boolean isClosed;
 
-    /// @param leaderEpoch in which this node leads; what is appended in another one is refused
-    /// @param onFailure the partition cannot be used any more in this epoch, and why; what was
-    ///   being appended may or may not be there
+    /// @param leaderEpoch the epoch in which this node leads; appends in any other epoch are
+    ///   rejected
+    /// @param onFailure receives the cause when the partition becomes unusable in this epoch; an
+    ///   in-flight append may or may not have been written
     GroupLog(
             Partition partition,
             int leaderEpoch,
@@ -67,21 +68,22 @@ final class GroupLog {
         this.onFailure = onFailure;
     }
 
-    /// Whether an append has no outcome yet. As long as one has none, nobody may read the log to go
-    /// on from there: it would appear behind the reader.
+    /// Returns whether an append has no outcome yet. Until it has one, the log must not be
+    /// reloaded, because the records could land after the point where the replay ended.
     boolean isAppending() {
         return isAppending;
     }
 
-    /// Nothing is read or appended any more, and nothing reported.
+    /// Stops retrying reads and appends.
     void close() {
         isClosed = true;
     }
 
-    /// Reads everything that earlier leaders wrote and that may ever be committed.
+    /// Passes every record that earlier leaders wrote and that can ever be committed to `sink`,
+    /// then runs `onEnd`.
     void read(Consumer<GroupRecordCodec.StoredRecord> sink, Runnable onEnd) {
-        // The answer waits for the high watermark to reach this epoch's start: nothing of an
-        // earlier leader can appear after it.
+        // The lookup waits until the high watermark reaches the start of this epoch, so no record
+        // of an earlier leader can appear after the returned offset.
         partition.listOffsets(
                 new OffsetQuery.Latest(),
                 OptionalInt.of(leaderEpoch),
@@ -98,7 +100,7 @@ final class GroupLog {
             case ListOffsetsOutcome.HighWatermarkNotReady _, ListOffsetsOutcome.Overloaded _ ->
                     retryLater(() -> read(sink, onEnd));
             case ListOffsetsOutcome.Rejected(var hint) when hint.leaderEpoch() < leaderEpoch ->
-                    // The replica has not heard of its leadership yet.
+                    // The replica has not applied its leadership yet.
                     retryLater(() -> read(sink, onEnd));
             case ListOffsetsOutcome.Rejected _,
                     ListOffsetsOutcome.Unknown _,
@@ -132,7 +134,7 @@ final class GroupLog {
                 try {
                     decode(data.slice(), from, sink);
                 } catch (RecordFormatException | InvalidProtocolBufferException e) {
-                    onFailure.accept("the groups' records cannot be read: " + e.getMessage());
+                    onFailure.accept("cannot decode the group records: " + e.getMessage());
                     return;
                 } finally {
                     data.slice().release();
@@ -167,10 +169,11 @@ final class GroupLog {
         }
     }
 
-    /// Appends records in their order.
+    /// Appends `records` in order, in as many batches as needed.
     ///
-    /// @param metadataOffset of the image on which they were decided
-    /// @param onCommitted all of them are, as durable as the topic says
+    /// @param metadataOffset the offset of the metadata image that the records are based on
+    /// @param onCommitted runs when all records are committed, with the topic's configured
+    ///   durability
     void append(List<GroupRecord> records, long metadataOffset, long wallMs, Runnable onCommitted) {
         var batches = new ArrayDeque<ByteBuffer>();
         var builder = new RecordBatchBuilder(Compression.NONE, MAX_BATCH_BYTES);
@@ -182,7 +185,9 @@ final class GroupLog {
                 builder = new RecordBatchBuilder(Compression.NONE, MAX_BATCH_BYTES);
                 if (!builder.tryAppend(wallMs, key, value, List.of())) {
                     throw new IllegalStateException(
-                            "a record of " + record.key() + " is larger than a batch");
+                            "the group record for "
+                                    + record.key()
+                                    + " exceeds the maximum batch size");
                 }
             }
         }
@@ -197,7 +202,7 @@ final class GroupLog {
             return;
         }
         isAppending = true;
-        // Waits for as long as this node leads: there is nothing else to do with a decision.
+        // No timeout: a state change cannot be abandoned while this node is the leader.
         partition.produce(
                 new ProduceParams(
                         batch.duplicate(), Acks.ALL, OptionalInt.of(leaderEpoch), Long.MAX_VALUE),
@@ -217,7 +222,7 @@ final class GroupLog {
                 LOG.atDebug()
                         .addKeyValue("partition", partition.id())
                         .addKeyValue("cause", outcome)
-                        .log("Groups wait until their records are taken");
+                        .log("Failed to append group records; retrying");
                 retryLater(() -> appendNext(batches, onCommitted));
             }
             default -> onFailure.accept(outcome.toString());

@@ -31,14 +31,15 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
-/// Members that have no stream, and ask; and programs that read for a group without being members.
-/// They ask the node that coordinates their group: [#findCoordinator].
+/// Handles the request-response group APIs that Kafka clients use: finding the coordinator,
+/// joining, heartbeats, leaving and committing offsets. It also accepts commits from consumers that
+/// are not group members.
 ///
-/// All calls throw an [ApiException] where the caller may not, or the group can have no such name.
-/// What is asked of another node than the coordinator is refused, never forwarded.
+/// Requests must go to the node returned by [#findCoordinator]. Other nodes reject them and never
+/// forward them. All methods throw an [ApiException] if the caller is not authorized or the group
+/// id is invalid.
 ///
-/// **Threading:** any thread may call; answers come on the coordinators' thread, which must not be
-/// held up.
+/// Thread-safe. Results complete on the coordinator thread, which callers must not block.
 public final class GroupMembershipService {
 
     private final GroupRouter groupRouter;
@@ -51,24 +52,25 @@ public final class GroupMembershipService {
         this.coordinatorClient = new LocalCoordinatorClient(groupRouter);
     }
 
-    /// What becomes of an answer to a commit.
+    /// The result of an offset commit.
     public sealed interface CommitResult {
 
-        /// Stored, but for some.
+        /// The offsets were stored, except for the partitions in `errors`.
         ///
-        /// @param errors why, by partition; errors with the same reason may share one message
+        /// @param errors the error of each rejected partition; errors with the same reason may
+        ///   share one message
         record Accepted(Map<PartitionKey, ApiError> errors) implements CommitResult {}
 
-        /// Nothing is stored.
+        /// The whole commit was rejected.
         ///
         /// @param invalid partitions that failed validation, with their own errors
         record Rejected(ClassicGroupError reason, Map<PartitionKey, ApiError> invalid)
                 implements CommitResult {}
     }
 
-    /// The node that coordinates a group, which may be new.
+    /// Returns the node id of a group's coordinator. The group need not exist yet.
     ///
-    /// @return fails with an [ApiException], `NOT_COORDINATOR`, while there is none
+    /// @return fails with an [ApiException] (`NOT_COORDINATOR`) while there is no coordinator
     public CompletionStage<Integer> findCoordinator(String group, RequestContext caller) {
         validateAndAuthorize(group, Operation.DESCRIBE, caller);
         return groupRouter
@@ -90,12 +92,13 @@ public final class GroupMembershipService {
                                                                         group))));
     }
 
-    /// Asks to be in a classic group's next generation. The answer may take as long as the slowest
-    /// member.
+    /// Joins a classic group (JoinGroup). The response may be delayed until the slowest member has
+    /// joined.
     ///
-    /// @param request made for the call's number
-    /// @param registerOnDisconnect is given what to do when the caller's connection ends, however
-    ///   late: nobody waits then for a member that cannot have heard of its membership
+    /// @param request creates the request from the call id
+    /// @param registerOnDisconnect receives a task to run when the caller's connection closes,
+    ///   however much later. The task keeps the group from waiting for a member that cannot have
+    ///   received its response
     public CompletionStage<ClassicResponse> join(
             String group,
             LongFunction<ClassicRequest.Join> request,
@@ -111,9 +114,9 @@ public final class GroupMembershipService {
         return response;
     }
 
-    /// Asks a classic group anything else.
+    /// Submits any other request to a classic group.
     ///
-    /// @param request made for the call's number
+    /// @param request creates the request from the call id
     public CompletionStage<ClassicResponse> submitClassic(
             String group, LongFunction<ClassicRequest> request, RequestContext caller) {
         validateAndAuthorize(group, Operation.READ, caller);
@@ -131,10 +134,11 @@ public final class GroupMembershipService {
                         _ -> new ClassicResponse.Rejected(ClassicGroupError.NOT_COORDINATOR));
     }
 
-    /// A heartbeat of a member whose partitions the coordinator assigns.
+    /// Handles a heartbeat of the consumer protocol (KIP-848), in which the coordinator assigns the
+    /// partitions.
     ///
-    /// @param request made for the call's number
-    /// @return empty if the member must repeat the heartbeat with the partitions that it owns;
+    /// @param request creates the event from the call id
+    /// @return empty if the member must resend the heartbeat with the partitions that it owns;
     ///   fails with an [ApiException]
     public CompletionStage<Optional<GroupEffect.HeartbeatResponse>> heartbeat(
             String group, LongFunction<GroupEvent> request, RequestContext caller) {
@@ -148,10 +152,10 @@ public final class GroupMembershipService {
                                 : Optional.empty());
     }
 
-    /// Such a member goes.
+    /// Removes a consumer protocol member from its group.
     ///
     /// @param instanceId empty if the request has none
-    /// @param isTemporary whether its partitions wait for it
+    /// @param isTemporary whether the member's partitions stay reserved for its return
     /// @return fails with an [ApiException]
     public CompletionStage<Void> leave(
             String group,
@@ -166,8 +170,8 @@ public final class GroupMembershipService {
                 _ -> null);
     }
 
-    /// Somebody got so far: a member of either kind, or a program that reads for a group without
-    /// members.
+    /// Commits offsets for a member of either protocol, or for a standalone consumer of a group
+    /// that has no members.
     ///
     /// @param identity a generation below 0 marks a commit from outside the group
     /// @param supportsMemberEpoch whether the generation may be a member epoch (KIP-848)

@@ -3,11 +3,12 @@ package dev.weir.broker.group;
 
 import dev.weir.broker.group.core.GroupSnapshot;
 
-/// Who shares a group's partitions out, and how.
+/// Describes which rebalance protocol a group uses and, for a classic group, the protocol type and
+/// name that its members chose.
 ///
-/// @param isClassic whether the members do, by themselves; else the cluster does
-/// @param protocolType what kind of programs the members of a classic group are, in their own words
-/// @param protocol how the members of a classic group share, in their own words
+/// @param isClassic true if the members assign partitions themselves, false if the coordinator does
+/// @param protocolType a classic group's protocol type, such as `consumer` or `connect`
+/// @param protocol a classic group's selected protocol, such as the name of an assignor
 public record GroupProtocolInfo(boolean isClassic, String protocolType, String protocol) {
 
     static GroupProtocolInfo of(GroupSnapshot group) {

@@ -31,15 +31,16 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/// [GroupRecord]s as keys and values of `__consumer_offsets` (`weir/internal/v1/groups.proto`).
+/// Encodes and decodes [GroupRecord]s as the keys and values of `__consumer_offsets`. The schema is
+/// `weir/internal/v1/groups.proto`.
 final class GroupRecordCodec {
 
     private GroupRecordCodec() {}
 
-    /// A record of the log.
+    /// A group record read from the log.
     ///
-    /// @param metadataOffset of the coordinator's image when it wrote; 0 for a record that takes
-    ///   something away
+    /// @param metadataOffset the offset of the coordinator's metadata image when it wrote the
+    ///   record; 0 for a tombstone
     record StoredRecord(GroupRecord record, long metadataOffset) {}
 
     static byte[] key(GroupRecord record) {
@@ -62,7 +63,9 @@ final class GroupRecordCodec {
         return key.build().toByteArray();
     }
 
-    /// @param metadataOffset of the image on which the record was decided
+    /// Returns the encoded value, or null if the record is a tombstone.
+    ///
+    /// @param metadataOffset the offset of the metadata image that the record is based on
     static byte @Nullable [] value(GroupRecord record, long metadataOffset) {
         var value = GroupValue.newBuilder().setMetadataOffset(metadataOffset);
         switch (record) {
@@ -87,7 +90,9 @@ final class GroupRecordCodec {
         return value.build().toByteArray();
     }
 
-    /// @throws InvalidProtocolBufferException the bytes are no record of a group
+    /// Decodes a record. A null value is a tombstone.
+    ///
+    /// @throws InvalidProtocolBufferException if the bytes are not a valid group record
     static StoredRecord decode(ByteBuffer keyBytes, @Nullable ByteBuffer valueBytes)
             throws InvalidProtocolBufferException {
         var key = GroupKey.parseFrom(keyBytes.duplicate());
@@ -146,7 +151,8 @@ final class GroupRecordCodec {
                                             group,
                                             ClassicRecordCodec.generation(value.getGeneration()));
                     case SUBJECT_NOT_SET ->
-                            throw new InvalidProtocolBufferException("a key about nothing");
+                            throw new InvalidProtocolBufferException(
+                                    "the key of the group record has no subject");
                 };
         return new StoredRecord(record, value.getMetadataOffset());
     }
@@ -257,7 +263,8 @@ final class GroupRecordCodec {
 
     private static UUID id(ByteString topicId) throws InvalidProtocolBufferException {
         if (topicId.size() != 2 * Long.BYTES) {
-            throw new InvalidProtocolBufferException("a topic id of " + topicId.size() + " bytes");
+            throw new InvalidProtocolBufferException(
+                    "a topic id must have 16 bytes, not " + topicId.size());
         }
         var buffer = topicId.asReadOnlyByteBuffer();
         return new UUID(buffer.getLong(), buffer.getLong());

@@ -19,13 +19,13 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
-/// Where groups are coordinated: by the leader of their partition in the groups' topic, which is
-/// created when the first group needs it.
+/// Maps a group to its `__consumer_offsets` partition, whose leader is the group's coordinator.
+/// Creates the topic when the first group needs it.
 ///
-/// @param coordinator this node's own
-/// @param metadata image and controller
-/// @param forwarding ways to other nodes
-/// @param access who may do what to a group
+/// @param coordinator this node's coordinator
+/// @param metadata provides the metadata image and access to the controller
+/// @param forwarding the connections to other nodes
+/// @param access authorizes operations on groups
 public record GroupRouter(
         GroupCoordinator coordinator,
         MetadataSource metadata,
@@ -34,20 +34,20 @@ public record GroupRouter(
 
     private static final Duration CREATION_TIMEOUT = Duration.ofSeconds(5);
 
-    /// While the controller changes an attempt may end without an answer. The next one then finds
-    /// the topic, or makes it.
+    /// An attempt can end without a response during a controller failover. The next attempt then
+    /// finds the topic or creates it.
     private static final int MAX_CREATE_ATTEMPTS = 3;
 
-    /// The group's partition.
+    /// Returns the group's partition, creating the offsets topic if necessary.
     ///
-    /// @return fails with an [ApiException] where there is none and it cannot be created now
+    /// @return fails with an [ApiException] if the topic does not exist and cannot be created now
     public CompletableFuture<TopicIdPartition> partition(String group) {
         return partition(group, false);
     }
 
-    /// The partition of a group that must have been there before.
+    /// Returns the partition of a group that must already exist. Never creates the offsets topic.
     ///
-    /// @return fails with an [ApiException]: `UNKNOWN_GROUP` where no group ever was
+    /// @return fails with an [ApiException]: `UNKNOWN_GROUP` if the topic does not exist
     public CompletableFuture<TopicIdPartition> partitionOfExisting(String group) {
         return partition(group, true);
     }
@@ -60,9 +60,9 @@ public record GroupRouter(
                         .thenApply(created -> partition(group, created));
     }
 
-    /// The nodes that coordinate groups.
+    /// Returns the ids of the nodes that lead a partition of the offsets topic.
     ///
-    /// @throws ApiException `NOT_COORDINATOR` while nobody coordinates some
+    /// @throws ApiException `NOT_COORDINATOR` if any of its partitions has no leader
     public Set<Integer> coordinatorNodes() {
         var nodes = new TreeSet<Integer>();
         for (var partition : OffsetsTopic.partitions(metadata.image())) {
@@ -76,8 +76,8 @@ public record GroupRouter(
                                                             ErrorReason.NOT_COORDINATOR,
                                                             "a partition of "
                                                                     + OffsetsTopic.NAME
-                                                                    + " has no leader now;"
-                                                                    + " repeat"))));
+                                                                    + " currently has no leader;"
+                                                                    + " retry"))));
         }
         return nodes;
     }
@@ -93,8 +93,8 @@ public record GroupRouter(
         return OffsetsTopic.partitionOf(group, topic);
     }
 
-    /// @param validateOnly whether only to ask if it could be created: this node's image may be
-    ///   behind
+    /// @param validateOnly whether only to check with the controller if the topic exists, since
+    ///   this node's image may be stale
     private CompletableFuture<ClusterImage> create(
             ClusterImage image, boolean validateOnly, int attempts) {
         return metadata.gateway()
@@ -104,7 +104,7 @@ public record GroupRouter(
                                 switch (outcome) {
                                     case CommandOutcome.Committed(_, long offset) ->
                                             metadata.imageAtLeast(offset);
-                                    // Another group was as early.
+                                    // Another request created the topic first.
                                     case CommandOutcome.Rejected(var rejection, long offset)
                                             when rejection.code()
                                                     == CommandRejection.Code.TOPIC_EXISTS ->
@@ -124,8 +124,10 @@ public record GroupRouter(
     private static ApiError topicCreationError(CommandOutcome outcome) {
         return ApiError.of(
                 ErrorReason.NOT_COORDINATOR,
-                "the topic of groups cannot be created now: "
+                "cannot create the topic "
+                        + OffsetsTopic.NAME
+                        + ": "
                         + ControllerErrors.ofIdempotent(outcome).message()
-                        + "; repeat");
+                        + "; retry");
     }
 }

@@ -9,15 +9,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 
-/// Single questions to this node's own coordinator. Who knows which node coordinates a group asks
-/// there.
+/// Sends a request to the group coordinator on this node and returns the response as a future. It
+/// neither forwards nor retries, so it suits clients that find the coordinator themselves.
 ///
-/// @param router to the coordinator, and the newest image
+/// @param router provides the coordinator and the latest metadata image
 record LocalCoordinatorClient(GroupRouter router) {
 
-    /// @param event made for the call's number
-    /// @param resultMapper called by the coordinators' thread
-    /// @return fails with an [ApiException]: what the coordinator refuses, and `NOT_COORDINATOR`
+    /// @param event creates the event from the call id
+    /// @param resultMapper converts the response; called on the coordinator thread
+    /// @return fails with an [ApiException]: the coordinator's rejection, or `NOT_COORDINATOR`
     <A> CompletableFuture<A> call(
             String group, LongFunction<GroupEvent> event, Function<GroupEffect, A> resultMapper) {
         long callId = router.coordinator().nextCallId();

@@ -17,11 +17,12 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 
-/// The groups that this node coordinates, for callers who know that it does. For those who do not,
-/// there is [GroupAdminService].
+/// Lists, describes and deletes the consumer groups that this node coordinates, and reads or
+/// deletes their offsets. Unlike [GroupAdminService], it never forwards a request, so clients must
+/// find the coordinator first.
 ///
-/// All calls fail, or throw, an [ApiException] when they are refused; `NOT_COORDINATOR` if the
-/// group is another node's.
+/// A rejected call either throws an [ApiException] or returns a stage that fails with one. The
+/// reason is `NOT_COORDINATOR` if another node coordinates the group.
 public final class LocalGroupService {
 
     private final GroupRouter router;
@@ -32,7 +33,7 @@ public final class LocalGroupService {
         this.coordinatorClient = new LocalCoordinatorClient(router);
     }
 
-    /// Those that the caller may see, by name.
+    /// Lists this node's groups that the caller may describe.
     public CompletionStage<List<GroupSnapshot>> list(RequestContext caller) {
         int localNodeId = router.forwarding().nodeId();
         return router.coordinator()
@@ -55,14 +56,14 @@ public final class LocalGroupService {
                                         .toList());
     }
 
-    /// One of them, as it is now.
+    /// Returns a snapshot of a group's current state.
     public CompletionStage<GroupSnapshot> describe(String group, RequestContext caller) {
         validateAndAuthorize(group, Operation.DESCRIBE, caller);
         return coordinatorClient.call(
                 group, GroupEvent.DescribeGroup::new, CoordinatorClient::snapshotOf);
     }
 
-    /// How far it got; nothing if there is no such group.
+    /// Returns a group's committed offsets, or an empty map if the group does not exist.
     public CompletionStage<SortedMap<TopicIdPartition, CommittedOffset>> fetchOffsets(
             String group, RequestContext caller) {
         validateAndAuthorize(group, Operation.DESCRIBE, caller);
@@ -72,13 +73,13 @@ public final class LocalGroupService {
                 effect -> ((GroupEffect.OffsetFetchResponse) effect).offsets());
     }
 
-    /// Forgets one without members.
+    /// Deletes a group, which must have no members.
     public CompletionStage<Void> delete(String group, RequestContext caller) {
         validateAndAuthorize(group, Operation.DELETE, caller);
         return coordinatorClient.call(group, GroupEvent.DeleteGroup::new, _ -> null);
     }
 
-    /// Forgets how far it got in a topic that no member reads.
+    /// Deletes a group's committed offsets for partitions of a topic that no member consumes.
     public CompletionStage<Void> deleteOffsets(
             String group, TopicImage topic, List<Integer> partitions, RequestContext caller) {
         validateAndAuthorize(group, Operation.DELETE, caller);

@@ -16,31 +16,32 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// The topic in which groups are written down. Each group is in one partition of it, whose leader
-/// coordinates the group.
+/// Defines `__consumer_offsets`, the internal topic that stores group state and committed offsets.
+/// Each group maps to one of its partitions, whose leader coordinates the group.
 public final class OffsetsTopic {
 
-    /// The name, Kafka's.
+    /// The topic name, the same as in Kafka.
     public static final String NAME = "__consumer_offsets";
 
-    /// Fixed for good: which partition a group is in depends on it. Enough to spread groups over
-    /// more nodes than a cluster has; unused ones cost nothing.
+    /// The partition count. It can never change, because it determines the partition of each group.
+    /// It exceeds the node count of a cluster so that groups spread over all nodes; unused
+    /// partitions cost nothing.
     public static final int PARTITIONS = 24;
 
     private static final int TARGET_REPLICATION_FACTOR = 3;
 
-    /// A new coordinator reads the partition, and what is not compacted yet is mostly the last
-    /// segment.
+    /// Small, because a new coordinator replays the partition, and the uncompacted part is mostly
+    /// the active segment.
     private static final int SEGMENT_BYTES = 16 * 1024 * 1024;
 
     private OffsetsTopic() {}
 
-    /// The topic, once it exists.
+    /// Returns the topic, or empty if it has not been created yet.
     public static Optional<TopicImage> find(ClusterImage image) {
         return image.topics().topic(NAME);
     }
 
-    /// Its partitions; none before it exists.
+    /// Returns the topic's partitions, or an empty list if it has not been created yet.
     public static List<PartitionState> partitions(ClusterImage image) {
         return find(image).<List<PartitionState>>map(TopicImage::partitions).orElse(List.of());
     }
@@ -58,17 +59,19 @@ public final class OffsetsTopic {
         return Math.clamp(image.brokers().all().size(), 1, TARGET_REPLICATION_FACTOR);
     }
 
-    /// Where a group is written down.
+    /// Returns the partition that stores `group`, chosen by the Murmur2 hash of the group id.
     public static TopicIdPartition partitionOf(String group, TopicImage topic) {
         int hash = Murmur2.hash(group.getBytes(StandardCharsets.UTF_8)) & Integer.MAX_VALUE;
         return new TopicIdPartition(topic.topicId(), hash % topic.partitions().size());
     }
 
-    /// Creates the topic. Groups must outlive a node even if the first of them comes while some are
-    /// down, so replicas are counted by registered brokers, not by live ones: until enough live,
-    /// the controller refuses.
+    /// Returns the command that creates the topic.
     ///
-    /// @param validateOnly whether to change nothing, and only to hear what would be
+    /// Groups must survive the loss of a node even if the first group appears while nodes are down.
+    /// The replication factor is therefore based on registered brokers, not live ones, and the
+    /// controller rejects the command until enough brokers are live.
+    ///
+    /// @param validateOnly whether only to validate the command, without creating the topic
     public static ControllerCommand createCommand(ClusterImage image, boolean validateOnly) {
         var configs = new TreeMap<String, String>();
         configs.put(ConfigKeys.CLEANUP_POLICY.name(), ConfigKeys.COMPACT);

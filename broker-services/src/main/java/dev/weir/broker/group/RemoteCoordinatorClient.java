@@ -12,7 +12,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 
-/// What a node asks others about the groups that they coordinate.
+/// Sends group administration requests to the group coordinators on other nodes.
 public interface RemoteCoordinatorClient {
 
     RemoteQuery<GroupDetails> describe(String group);
@@ -24,9 +24,9 @@ public interface RemoteCoordinatorClient {
             SortedMap<TopicIdPartition, CommittedOffset> offsets,
             SortedSet<TopicIdPartition> removed);
 
-    /// The groups that a node coordinates.
+    /// Lists the groups that a node coordinates.
     ///
-    /// @return fails with an [ApiException][dev.weir.broker.error.ApiException] when the node does
-    ///   not tell in time
+    /// @return fails with an [ApiException][dev.weir.broker.error.ApiException] if the node does
+    ///   not respond in time
     CompletableFuture<List<GroupSummary>> list(int nodeId, Principal principal);
 }

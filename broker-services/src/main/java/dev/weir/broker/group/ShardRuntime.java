@@ -20,10 +20,11 @@ import java.util.Map;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Supplier;
 
-/// The groups of one partition, for the leader epoch in which this node leads it: first read from
-/// the log, then coordinated, until the leadership ends.
+/// Runs the coordinator state machine of one `__consumer_offsets` partition for one leader epoch.
+/// It loads the groups from the log, then processes their events, appends the resulting records and
+/// delivers the responses until leadership ends.
 ///
-/// **Threading:** the coordinators' thread.
+/// Not thread-safe: used only on the coordinator thread.
 final class ShardRuntime {
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardRuntime.class);
@@ -46,8 +47,9 @@ final class ShardRuntime {
     private State state = State.LOADING;
     private long metadataOffset;
 
-    /// @param leaderEpoch in which this node leads the partition
-    /// @param requestTick called when it ended by itself, and when times of members have begun
+    /// @param leaderEpoch the epoch in which this node leads the partition
+    /// @param requestTick called when the shard closes after a failure, and when a commit may have
+    ///   started member timeouts
     ShardRuntime(
             Partition partition,
             int leaderEpoch,
@@ -70,12 +72,12 @@ final class ShardRuntime {
         return leaderEpoch;
     }
 
-    /// Whether another shard has to take its place, if this node still leads.
+    /// Returns whether the shard is closed and must be replaced if this node is still the leader.
     boolean isClosed() {
         return state == State.CLOSED;
     }
 
-    /// Whether it left something in the log whose outcome nobody knows yet.
+    /// Returns whether one of this shard's appends has no outcome yet.
     boolean isAppending() {
         return log.isAppending();
     }
@@ -93,7 +95,8 @@ final class ShardRuntime {
                 this::awaitMetadata);
     }
 
-    /// What the records name and the image lacks must be deleted, not unheard of.
+    /// Waits until the metadata image is at least as new as the replayed records, so that a topic
+    /// missing from the image is known to be deleted.
     private void awaitMetadata() {
         metadata.imageAtLeast(metadataOffset)
                 .thenAccept(image -> executor.execute(() -> activate(image)));
@@ -102,15 +105,19 @@ final class ShardRuntime {
     private void activate(ClusterImage image) {
         if (state == State.LOADING) {
             state = State.ACTIVE;
-            LOG.debug("coordinating groups of {} in epoch {}", partition.id(), leaderEpoch);
+            LOG.debug(
+                    "Coordinating the groups of {} in leader epoch {}",
+                    partition.id(),
+                    leaderEpoch);
             metadataOffset = image.offset();
             apply(() -> shard.onLoaded(image, clock.get()));
         }
     }
 
-    /// @param callId of the stream or call, which hears what comes of it
+    /// @param callId the id of the stream or call whose listener receives the effects
     void submit(String group, long callId, GroupEvent event, GroupListener listener) {
-        // So that a topic that its node knows is none that was deleted.
+        // Apply the latest image first, so that a topic that this node already knows is not
+        // mistaken for a deleted one.
         onImage(metadata.image());
         if (isDisconnect(event)) {
             listeners.remove(callId);
@@ -120,7 +127,7 @@ final class ShardRuntime {
         apply(() -> shard.handle(group, event, clock.get()));
     }
 
-    /// Whether nobody is there any more who could hear an answer.
+    /// Returns whether the event means that no client is left to receive a response.
     private static boolean isDisconnect(GroupEvent event) {
         return event instanceof GroupEvent.Disconnected
                 || event instanceof GroupEvent.Classic(ClassicRequest.ConnectionClosed _);
@@ -151,9 +158,13 @@ final class ShardRuntime {
         try {
             apply(decision.get());
         } catch (RuntimeException e) {
-            // What was decided halfway must not be built upon: the log is read again.
-            LOG.error("groups of {} are in disorder", partition.id(), e);
-            onFailure("a defect");
+            // The state may be partially updated, so discard it and reload it from the log.
+            LOG.error(
+                    "Unexpected error in the group coordinator for {}; reloading its groups from"
+                            + " the log",
+                    partition.id(),
+                    e);
+            onFailure("internal error");
         }
     }
 
@@ -195,13 +206,14 @@ final class ShardRuntime {
                     .addKeyValue("partition", partition.id())
                     .addKeyValue("epoch", leaderEpoch)
                     .addKeyValue("cause", cause)
-                    .log("Groups are no longer coordinated here");
+                    .log("Stopped coordinating the groups of this partition");
             close();
             requestTick.run();
         }
     }
 
-    /// Somebody else coordinates from now on, or this node does anew.
+    /// Stops coordinating and notifies all listeners. Another node, or a new shard on this node,
+    /// takes over.
     void close() {
         state = State.CLOSED;
         log.close();

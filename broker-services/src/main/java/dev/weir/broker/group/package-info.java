@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Where consumer groups live: the groups' own topic, and a coordinator on each node for the
-/// partitions of it that the node leads.
+/// The group coordinator and the services for consumer groups. Group state is stored in
+/// `__consumer_offsets`, and each node coordinates the groups in the partitions that it leads.
 ///
-/// [dev.weir.broker.group.GroupCoordinator] owns the groups, on one thread. Decides nothing itself:
-/// that is `core`. Must not see clients' streams: who has one gives a
-/// [dev.weir.broker.group.GroupListener]. [dev.weir.broker.group.GroupAdminService] is for those
-/// who look after groups, on whichever node they are coordinated.
+/// [dev.weir.broker.group.GroupCoordinator] owns the groups, on one thread. It performs the I/O and
+/// leaves all decisions to the state machines in `core`. It must not depend on client streams,
+/// which supply a [dev.weir.broker.group.GroupListener] instead.
+/// [dev.weir.broker.group.GroupMembershipService] handles the requests of members.
+/// [dev.weir.broker.group.GroupAdminService] handles administrative requests and routes them to the
+/// coordinating node.
 @NullMarked
 package dev.weir.broker.group;
 

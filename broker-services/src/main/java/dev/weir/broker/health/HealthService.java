@@ -35,10 +35,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
-/// Gathers the facts about the cluster and has [HealthEvaluator] evaluate them, on demand.
+/// Reports the health of the cluster on demand, by collecting metadata and node status reports and
+/// passing them to [HealthEvaluator].
 ///
-/// Callers within a second share one survey of the nodes. A result takes milliseconds if all nodes
-/// respond, and a few seconds if some do not. Thread-safe; never blocks.
+/// Calls within one second share one round of status requests to the nodes. A result takes
+/// milliseconds if all nodes respond, and a few seconds if some do not. Thread-safe; never blocks.
 public final class HealthService {
 
     /// How long this node may take to catch up with the controller's metadata.
@@ -46,7 +47,8 @@ public final class HealthService {
 
     /// A registered node.
     ///
-    /// @param fencedSinceMs wall time; empty if it serves, or if that is not known
+    /// @param fencedSinceMs the wall-clock time at which it was fenced; empty if it is not fenced
+    ///   or the time is unknown
     /// @param process empty if it did not respond
     public record Node(
             BrokerState state,
@@ -60,10 +62,10 @@ public final class HealthService {
 
     /// All registered nodes.
     ///
-    /// @param atMs wall time of the survey
+    /// @param atMs the wall-clock time at which their status was collected
     public record NodeList(List<Node> nodes, long atMs) {}
 
-    /// A result, and the versions of the facts that it follows from.
+    /// A result, with the versions of the inputs that it was computed from.
     private record Cached<T>(long collectedAtMs, long metadataOffset, T result) {}
 
     private final MetadataSource metadata;

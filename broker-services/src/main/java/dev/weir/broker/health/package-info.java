@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The health service: gathers the facts about the cluster and passes them to the one evaluator.
-/// `explain cluster`, `weir cluster health`, the console and the metrics only show its result.
+/// The service that reports cluster health. [dev.weir.broker.health.HealthService] collects
+/// metadata and node status reports and passes them to the evaluator in `core`. `weir explain
+/// cluster`, `weir cluster health`, the console and the metrics all display this one result.
 @NullMarked
 package dev.weir.broker.health;
 

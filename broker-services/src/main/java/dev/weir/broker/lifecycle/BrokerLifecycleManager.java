@@ -41,24 +41,25 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// Makes this process a broker of the cluster and keeps it one: carries out what [BrokerLifecycle]
-/// decides.
+/// Registers this process with the controller as a broker, sends its heartbeats and reports, and
+/// runs the controlled shutdown. It executes the effects that the [BrokerLifecycle] state machine
+/// produces.
 ///
-/// **Threading:** one thread of its own owns the state; every other thread only enqueues.
+/// Thread-safe: a dedicated thread owns the state, and other threads only enqueue events.
 ///
-/// **Bound:** of what waits: by the partitions, which ask again only when they were answered or a
-/// pause is over, and by the calls on their way.
+/// The queue is bounded by the number of in-flight calls and of partitions, since a partition
+/// resends a request only after a response or a backoff.
 public final class BrokerLifecycleManager implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(BrokerLifecycleManager.class);
 
-    /// How exactly time is known while something is waited for.
+    /// The timer resolution while the state machine is waiting for something.
     private static final long TICK_MS = 25;
 
     private static final long FAULT_CHECK_INTERVAL_MS = 500;
 
-    /// A flush that takes longer counts as one that does not end: those who wait for this node's
-    /// acknowledgements are to go on without it long before it would count as behind.
+    /// A flush that takes longer counts as hung. Leaders that wait for this node's acknowledgements
+    /// should proceed without it long before it would count as lagging.
     private static final long STALL_THRESHOLD_MS = 2_000;
 
     private final BrokerLifecycle lifecycle;
@@ -72,27 +73,27 @@ public final class BrokerLifecycleManager implements AutoCloseable {
     private @Nullable Thread noticeThread;
     private long nextTickMs;
 
-    /// As it was last said.
+    /// The stall state that was last logged.
     private boolean isStalled;
 
     private long lastFaultCheckNs = System.nanoTime();
     private boolean isClosing;
 
-    /// What the membership stands on.
+    /// The parts of the node that the lifecycle manager reads and notifies.
     ///
-    /// @param nodeId this node
-    /// @param incarnation this process
-    /// @param gateway the way to the controller
+    /// @param nodeId this node's id
+    /// @param incarnation this process's incarnation id
+    /// @param gateway sends requests to the controller
     /// @param partitions this node's replicas
-    /// @param appliedOffset offset of the image that the replicas follow
-    /// @param oldestWorkMs age of the oldest unfinished work, in milliseconds
-    /// @param eventLoopStallMs for how long some of its connections have been standing still
-    /// @param isClockUnreliable whether the node's clock cannot be right
-    /// @param gcPressure the state of its garbage collection
-    /// @param onRegistered told, once, that the registration counts: the replicas follow images
-    ///   from that offset on
-    /// @param quorumDescription what is known of the quorum, in words; may block
-    /// @param onFatalError told, once, why this process can be no broker any longer
+    /// @param appliedOffset the offset of the last metadata image applied to the replicas
+    /// @param oldestWorkMs the age of the oldest unfinished work, in milliseconds
+    /// @param eventLoopStallMs how long an event loop has been blocked, in milliseconds
+    /// @param isClockUnreliable whether the node's wall clock is unreliable
+    /// @param gcPressure the node's garbage collection pressure
+    /// @param onRegistered called once with the metadata offset of the registration; replicas apply
+    ///   images from that offset on
+    /// @param quorumDescription describes the state of the quorum for a log message; may block
+    /// @param onFatalError called once with the reason why this process can no longer be a broker
     public record BrokerContext(
             int nodeId,
             UUID incarnation,
@@ -107,8 +108,7 @@ public final class BrokerLifecycleManager implements AutoCloseable {
             Supplier<String> quorumDescription,
             Consumer<String> onFatalError) {}
 
-    /// @param lifecycle decides; this thread's from now on
-    /// @param node what it is about
+    /// @param lifecycle the state machine, which only this manager's thread may use from now on
     public BrokerLifecycleManager(BrokerLifecycle lifecycle, BrokerContext node) {
         this.lifecycle = lifecycle;
         this.node = node;
@@ -117,29 +117,32 @@ public final class BrokerLifecycleManager implements AutoCloseable {
         executor.setRemoveOnCancelPolicy(true);
     }
 
-    /// Begins to register; returns at once. Once.
+    /// Starts the registration and returns immediately. Must be called only once.
     ///
-    /// @param requests what partitions and directories want to tell the controller
+    /// @param requests the source of the requests that replicas and data directories send to the
+    ///   controller
     public void start(ControllerRequestRelay requests) {
         post(new LifecycleEvent.Started());
         requests.connect(this::post);
     }
 
-    /// Completes when the cluster first counts on this broker; exceptionally, with a
-    /// [RegistrationException], when it never will.
+    /// Returns a future that completes when the broker is first unfenced, or fails with a
+    /// [RegistrationException] if it never will be.
     public CompletableFuture<Void> live() {
         return live;
     }
 
-    /// The replicas are what this image says. The thread that follows.
+    /// Reports that `image` has been applied to the replicas. Called on the thread that applies
+    /// images.
     public void onImageApplied(ClusterImage image) {
         post(new LifecycleEvent.ImageApplied(image));
     }
 
-    /// Announces the stop: leaders move.
+    /// Starts a controlled shutdown, which moves leaderships to other nodes.
     ///
-    /// @param timeoutMs how long they may take
-    /// @return completes by then, with the number of partitions that nobody else can lead
+    /// @param timeoutMs how long to wait for the leaderships to move
+    /// @return completes within the timeout, with the number of partitions that no other node could
+    ///   take over
     public CompletableFuture<Integer> stop(long timeoutMs) {
         post(new LifecycleEvent.ShutdownRequested(timeoutMs));
         return leadersMoved;
@@ -152,7 +155,7 @@ public final class BrokerLifecycleManager implements AutoCloseable {
         executor.shutdown();
         try {
             if (!executor.awaitTermination(5, TimeUnit.SECONDS)) {
-                LOG.warn("the membership's thread did not end");
+                LOG.warn("The broker lifecycle thread did not stop within 5 s");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -161,7 +164,7 @@ public final class BrokerLifecycleManager implements AutoCloseable {
         if (currentSession != null) {
             currentSession.close();
         }
-        live.completeExceptionally(new RegistrationException("the node stops"));
+        live.completeExceptionally(new RegistrationException("the node is shutting down"));
         leadersMoved.complete(0);
     }
 
@@ -173,7 +176,7 @@ public final class BrokerLifecycleManager implements AutoCloseable {
         try {
             executor.execute(task);
         } catch (RejectedExecutionException e) {
-            LOG.debug("the membership takes no more events: the node stops", e);
+            LOG.debug("Dropped a broker lifecycle event because the node is shutting down", e);
         }
     }
 
@@ -189,10 +192,10 @@ public final class BrokerLifecycleManager implements AutoCloseable {
                             + " remount its file system: "
                             + e.getMessage());
         } catch (Throwable e) {
-            // A broker whose membership is in doubt must not go on as if it were in order. An error
-            // of the process would end the ticks, and nothing else.
-            LOG.error("the membership broke an invariant", e);
-            fail("the membership broke an invariant: " + e);
+            // A broker in an unknown membership state must not keep serving. Errors are caught too,
+            // because they would otherwise only stop the ticks.
+            LOG.error("Unexpected error in the broker lifecycle", e);
+            fail("unexpected error in the broker lifecycle: " + e);
         }
         scheduleTick();
     }
@@ -203,12 +206,12 @@ public final class BrokerLifecycleManager implements AutoCloseable {
         try {
             checkFaults();
         } catch (RuntimeException | Error e) {
-            LOG.error("the look for replicas that cannot be used failed", e);
+            LOG.error("Failed to check for faulty replicas", e);
         }
     }
 
-    /// Sees to it that a tick comes when time brings something. One that comes earlier does no
-    /// harm, and plans the next.
+    /// Schedules a tick for the next deadline. An earlier tick is harmless and schedules the next
+    /// one.
     private void scheduleTick() {
         var nowMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
         var atMs = lifecycle.idleUntilMs().orElse(nowMs + TICK_MS);
@@ -223,7 +226,7 @@ public final class BrokerLifecycleManager implements AutoCloseable {
                     executor.schedule(this::tick, Math.max(0, atMs - nowMs), TimeUnit.MILLISECONDS);
             nextTickMs = atMs;
         } catch (RejectedExecutionException e) {
-            LOG.debug("no more ticks of the membership: the node stops", e);
+            LOG.debug("Stopped the broker lifecycle timer because the node is shutting down", e);
         }
     }
 
@@ -234,8 +237,8 @@ public final class BrokerLifecycleManager implements AutoCloseable {
         }
     }
 
-    /// A look at each now and then, with the next tick: whatever took one offline, and whatever
-    /// brought it back.
+    /// Polls all replicas for faults, which detects every failure and recovery regardless of its
+    /// cause.
     private void checkFaults() {
         var nowNs = System.nanoTime();
         if (nowNs - lastFaultCheckNs < TimeUnit.MILLISECONDS.toNanos(FAULT_CHECK_INTERVAL_MS)) {
@@ -265,11 +268,11 @@ public final class BrokerLifecycleManager implements AutoCloseable {
             isStalled = !isStalled;
             if (isStalled) {
                 LOG.warn(
-                        "work has been waiting for {} ms: a disk hangs, or the machine is far too"
-                                + " busy",
+                        "The node is stalled: a flush or task has been waiting for {} ms. A disk"
+                                + " may be hung, or the machine may be overloaded",
                         ageMs);
             } else {
-                LOG.info("work gets done again");
+                LOG.info("The node is no longer stalled");
             }
         }
         return isStalled;
@@ -299,7 +302,10 @@ public final class BrokerLifecycleManager implements AutoCloseable {
             case LifecycleEffect.CompleteIsrProposal(var partition, var number, var outcome) ->
                     completeIsrProposal(partition, number, outcome);
             case LifecycleEffect.LivenessChanged(var isLive) -> {
-                LOG.info(isLive ? "the cluster counts on this node" : "this node is fenced");
+                LOG.info(
+                        isLive
+                                ? "This node is unfenced and can lead partitions"
+                                : "This node has been fenced by the controller");
                 if (isLive) {
                     live.complete(null);
                 }
@@ -327,7 +333,7 @@ public final class BrokerLifecycleManager implements AutoCloseable {
                                     var quorum = node.quorumDescription().get();
                                     if (!executor.isShutdown()) {
                                         LOG.warn(
-                                                "not ready after {} s: {}; {}",
+                                                "The node is not ready after {} s: {}; {}",
                                                 sinceMs / 1_000,
                                                 reason,
                                                 quorum);
@@ -335,7 +341,7 @@ public final class BrokerLifecycleManager implements AutoCloseable {
                                 });
     }
 
-    /// A start fails; a node that was live ends.
+    /// Fails the startup or, if the node has already been live, reports a fatal error.
     private void fail(String reason) {
         if (!live.completeExceptionally(new RegistrationException(reason))) {
             node.onFatalError().accept(reason);

@@ -11,11 +11,14 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
 
-/// What partitions and directories tell the controller, before there is a membership that carries
-/// it: directories are opened first, as the registration says how they were found.
+/// Passes requests from replicas and data directories to the [BrokerLifecycleManager], which sends
+/// them to the controller. The indirection is needed because directories are opened before the
+/// manager exists: the registration reports their state.
 ///
-/// **Threading:** any thread. Until [#connect] what leaders repeat is lost; a failed directory,
-/// which nobody reports twice, is remembered.
+/// Before [#connect], requests that replicas retry anyway are dropped. A directory failure is
+/// reported only once, so it is buffered.
+///
+/// Thread-safe.
 public final class ControllerRequestRelay implements ReplicaControllerChannel {
 
     private volatile Consumer<LifecycleEvent> target = _ -> {};
@@ -24,7 +27,7 @@ public final class ControllerRequestRelay implements ReplicaControllerChannel {
     private final List<LifecycleEvent> buffered = new ArrayList<>();
     private boolean isConnected;
 
-    /// From now on events go there.
+    /// Sends the buffered events and all future events to `newTarget`.
     synchronized void connect(Consumer<LifecycleEvent> newTarget) {
         target = newTarget;
         isConnected = true;
@@ -48,7 +51,7 @@ public final class ControllerRequestRelay implements ReplicaControllerChannel {
         target.accept(new LifecycleEvent.LeaderLacksRecords(partition, kept.leaderEpoch()));
     }
 
-    /// A directory failed.
+    /// Reports that a data directory has failed.
     public synchronized void directoryFailed(UUID directoryId) {
         var failed = new LifecycleEvent.DirectoryFailed(directoryId);
         if (isConnected) {

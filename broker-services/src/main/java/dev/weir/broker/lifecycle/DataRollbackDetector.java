@@ -11,9 +11,12 @@ import org.jspecify.annotations.Nullable;
 import java.util.List;
 import java.util.UUID;
 
-/// Notices when this process replaces a registration that its data directory does not know, which
-/// is how the controller recognizes an older copy (ADR 0020). It only reports. A registration that
-/// arrives as part of a snapshot is not examined.
+/// Detects that this node started from an older copy of its data directory, such as a restored
+/// backup.
+///
+/// That is the case if this process replaces a registration whose incarnation id the directory has
+/// not recorded; the controller uses the same test (ADR 0020). The detector only reports. It does
+/// not examine a registration that arrives as part of a snapshot.
 ///
 /// Not thread-safe; images arrive one at a time.
 public final class DataRollbackDetector implements ImageListener {
@@ -24,8 +27,8 @@ public final class DataRollbackDetector implements ImageListener {
     private final Runnable onRollback;
     private @Nullable UUID registered;
 
-    /// @param incarnation this process
-    /// @param knownIncarnations the incarnations that the directory knows; empty if it cannot tell
+    /// @param incarnation this process's incarnation id
+    /// @param knownIncarnations the incarnation ids recorded in the directory; empty if unknown
     /// @param onRollback called at most once; must not block
     public DataRollbackDetector(
             int nodeId, UUID incarnation, List<UUID> knownIncarnations, Runnable onRollback) {
@@ -44,7 +47,7 @@ public final class DataRollbackDetector implements ImageListener {
     public void onDelta(ClusterImage image, ImageDelta delta) {
         var replaced = registered;
         onSnapshot(image);
-        // A newly formatted directory knows only this process.
+        // A newly formatted directory has recorded only this process.
         if (incarnation.equals(registered)
                 && replaced != null
                 && knownIncarnations.size() > 1

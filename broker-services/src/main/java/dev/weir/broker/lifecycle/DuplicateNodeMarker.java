@@ -30,7 +30,7 @@ public final class DuplicateNodeMarker {
     /// @return the error to report, which includes the remedy and any failure to write the file
     public static RegistrationException write(Path dataDir, RegistrationException rejection) {
         var file = dataDir.resolve(FILE);
-        var message = "the controller refused this node: " + rejection.getMessage() + remedy(file);
+        var message = "the controller rejected this node: " + rejection.getMessage() + remedy(file);
         try {
             AtomicFile.write(file, (rejection.getMessage() + "\n").getBytes(UTF_8));
             return new RegistrationException(message, true);
@@ -46,7 +46,7 @@ public final class DuplicateNodeMarker {
         var file = dataDir.resolve(FILE);
         if (Files.exists(file)) {
             throw new RegistrationException(
-                    "an earlier start was refused as a duplicate: " + reason(file) + remedy(file));
+                    "an earlier start was rejected as a duplicate: " + reason(file) + remedy(file));
         }
     }
 

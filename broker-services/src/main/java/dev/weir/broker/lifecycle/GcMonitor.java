@@ -12,7 +12,8 @@ import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/// Feeds this JVM's garbage collection pauses to a [GcOverloadDetector] and logs its verdicts.
+/// Monitors this JVM's garbage collection pauses with a [GcOverloadDetector], and logs when the
+/// node becomes overloaded or recovers.
 ///
 /// It has no thread or timer. Heartbeats query it, and it reads the collectors' counters about once
 /// per second. Thread-safe.
@@ -20,7 +21,8 @@ public final class GcMonitor {
 
     private static final Logger LOG = LoggerFactory.getLogger(GcMonitor.class);
 
-    /// ZGC and Shenandoah report their concurrent work, which is no pause, as "... Cycles".
+    /// Excludes the "... Cycles" beans, in which ZGC and Shenandoah report concurrent work, not
+    /// pauses.
     private final List<GarbageCollectorMXBean> collectors =
             ManagementFactory.getGarbageCollectorMXBeans().stream()
                     .filter(collector -> !collector.getName().endsWith("Cycles"))

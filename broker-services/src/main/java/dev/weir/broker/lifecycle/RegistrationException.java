@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.lifecycle;
 
-/// This process can be no broker of the cluster; the message is one line with the cure.
+/// Thrown when this process cannot join the cluster as a broker. The message is one line that
+/// states the cause and the remedy.
 public final class RegistrationException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
     private final boolean isDuplicate;
 
-    /// @param message one line, cause and cure
     public RegistrationException(String message) {
         this(message, false);
     }
@@ -18,7 +18,7 @@ public final class RegistrationException extends RuntimeException {
         this.isDuplicate = isDuplicate;
     }
 
-    /// Whether a running process has this node's id. See [DuplicateNodeMarker].
+    /// Returns whether another running process has this node's id. See [DuplicateNodeMarker].
     public boolean isDuplicate() {
         return isDuplicate;
     }

@@ -7,18 +7,19 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
-/// How long this node's oldest work has been waiting: a flush that does not end, or turns that do
-/// not get a thread, because a disk holds up what the threads write or the machine is too busy.
-/// Heartbeats carry it, so that a broker that lives but does not work is seen.
+/// Measures how long this node's oldest unfinished flush or queued task has been waiting, which
+/// reveals a hung disk or an overloaded machine. Heartbeats carry the value, so the controller can
+/// detect a broker that is alive but makes no progress.
 ///
-/// Each pool is measured by a task of ours that is sent through it.
+/// Each thread pool is measured by submitting a probe task to it.
 ///
-/// **Threading:** any; the tasks run on the pools.
+/// Thread-safe.
 public final class StallMonitor implements LongSupplier {
 
     private static final long NONE = Long.MIN_VALUE;
 
-    /// Whoever asks more often does not wake the pools each time.
+    /// The minimum interval between probes, so that frequent callers do not wake the pools each
+    /// time.
     private static final long PROBE_INTERVAL_NS = 200_000_000;
 
     /// An event loop that has been blocked for longer is stalled, not just busy.
@@ -29,8 +30,8 @@ public final class StallMonitor implements LongSupplier {
     private final LongSupplier oldestFlushMs;
     private final LongSupplier nanoTime;
 
-    /// @param pendingSinceNs when the task was handed to the pool; [#NONE] when it came through
-    /// @param lastSentNs when the last one was
+    /// @param pendingSinceNs when the pending probe was submitted; [#NONE] once it has run
+    /// @param lastSentNs when the last probe was submitted
     private record Probe(Executor pool, AtomicLong pendingSinceNs, AtomicLong lastSentNs) {
 
         Probe(Executor pool, long nowNs) {
@@ -38,10 +39,10 @@ public final class StallMonitor implements LongSupplier {
         }
     }
 
-    /// @param eventLoops each serves some connections, and runs partitions' turns too
-    /// @param workers run the other turns
-    /// @param oldestFlushMs age of the oldest flush under way, 0 if there is none
-    /// @param nanoTime monotonic time in nanoseconds, without the pauses of this process
+    /// @param eventLoops the network threads, which serve connections and also run partition events
+    /// @param workers the pool that runs the remaining partition events
+    /// @param oldestFlushMs the age of the oldest flush in progress, or 0 if there is none
+    /// @param nanoTime monotonic time in nanoseconds, excluding pauses of this process
     public StallMonitor(
             List<? extends Executor> eventLoops,
             Executor workers,
@@ -54,14 +55,15 @@ public final class StallMonitor implements LongSupplier {
         this.nanoTime = nanoTime;
     }
 
-    /// The age now, in milliseconds; sends the next tasks.
+    /// Returns the age of the oldest unfinished work in milliseconds, and submits new probes if
+    /// they are due.
     @Override
     public long getAsLong() {
         return Math.max(Math.max(oldestFlushMs.getAsLong(), ageMs(workers)), eventLoopStallMs());
     }
 
-    /// For how long some connections have been standing still now, in milliseconds; sends the next
-    /// tasks.
+    /// Returns how long the most delayed event loop has been blocked, in milliseconds, and submits
+    /// new probes if they are due.
     public long eventLoopStallMs() {
         long oldestMs = 0;
         for (var probe : eventLoops) {

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The node's membership in the cluster as a broker: the thread around
-/// [dev.weir.broker.lifecycle.core.BrokerLifecycle], which decides everything here.
+/// Manages this node's membership in the cluster as a broker: registration, heartbeats and
+/// controlled shutdown, plus the stall and garbage collection monitors that feed the heartbeats.
 ///
-/// [dev.weir.broker.lifecycle.BrokerLifecycleManager] owns that state. Sees partitions, images and
-/// the controller's gateway; it must not see gRPC, log files' bytes or Ratis.
+/// [dev.weir.broker.lifecycle.BrokerLifecycleManager] runs the state machine
+/// [dev.weir.broker.lifecycle.core.BrokerLifecycle], which makes all decisions, on one thread. This
+/// package uses partitions, metadata images and the controller gateway. It must not depend on gRPC,
+/// log file contents or Ratis.
 @NullMarked
 package dev.weir.broker.lifecycle;
 

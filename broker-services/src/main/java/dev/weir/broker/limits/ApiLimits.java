@@ -6,16 +6,17 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.log.producer.ProducerStates;
 
-/// The limits that callers are held to and told about.
+/// The size limits and timeouts that a node enforces on client requests and advertises to clients.
 ///
-/// @param maxBatchBytes largest record batch, in bytes
-/// @param maxMessageBytes largest gRPC message, in bytes
-/// @param produceCreditBytes what a produce stream may send before its first answer
-/// @param streamIdleMs silence after which a stream ends
-/// @param maxSubscriptions subscriptions of one fetch stream
-/// @param maxFetchCreditBytes outstanding credit of one fetch stream
-/// @param maxRequestPartitions partitions that one request may create or name
-/// @param maxReadBytes largest answer of a unary read, in bytes of keys, values and headers
+/// @param maxBatchBytes the maximum size of a record batch
+/// @param maxMessageBytes the maximum size of a gRPC message
+/// @param produceCreditBytes how many bytes a produce stream may send before its first response
+/// @param streamIdleMs the idle time after which a stream is closed
+/// @param maxSubscriptions the maximum number of subscriptions on one fetch stream
+/// @param maxFetchCreditBytes the maximum outstanding credit of one fetch stream
+/// @param maxRequestPartitions the maximum number of partitions that one request may create or name
+/// @param maxReadBytes the maximum size of a unary read's response, in bytes of keys, values and
+///   headers
 public record ApiLimits(
         int maxBatchBytes,
         int maxMessageBytes,
@@ -26,10 +27,10 @@ public record ApiLimits(
         int maxRequestPartitions,
         int maxReadBytes) {
 
-    /// Unanswered batches of one producer in one partition that duplicate detection covers.
+    /// The number of in-flight batches per producer and partition that duplicate detection covers.
     public static final int MAX_IN_FLIGHT_BATCHES = ProducerStates.MAX_BATCHES;
 
-    /// The same for other nodes' forwarded streams, whose credit both sides know.
+    /// Returns these limits with the fixed produce credit of streams that other nodes forward.
     public ApiLimits forForwarding(long creditBytes) {
         return new ApiLimits(
                 maxBatchBytes,
@@ -42,15 +43,15 @@ public record ApiLimits(
                 maxReadBytes);
     }
 
-    /// Refuses a request for too many partitions.
+    /// Checks the number of partitions in a request.
     ///
-    /// @throws ApiException `PARTITION_LIMIT`
+    /// @throws ApiException `PARTITION_LIMIT` if it exceeds [#maxRequestPartitions]
     public void requirePartitions(int partitions) {
         if (partitions > maxRequestPartitions) {
             throw new ApiException(
                     ApiError.of(
                                     ErrorReason.PARTITION_LIMIT,
-                                    "one request asks for at most "
+                                    "a request may contain at most "
                                             + maxRequestPartitions
                                             + " partitions, not "
                                             + partitions)
@@ -60,13 +61,15 @@ public record ApiLimits(
         }
     }
 
-    /// How long a produce waits for its acknowledgement, and a change for its commit, in
+    /// How long a produce request waits for its acknowledgement, and a change for its commit, in
     /// milliseconds.
     public static final long ACK_TIMEOUT_MS = 30_000;
 
-    /// Unanswered requests of one produce stream; beyond it the stream is not read.
+    /// The maximum number of in-flight requests on one produce stream. Beyond it, the stream is not
+    /// read.
     public static final int MAX_PENDING_REQUESTS = 1024;
 
-    /// Requests in line for the threads that encode and decode structured records.
+    /// The maximum number of requests queued for the threads that encode and decode structured
+    /// records.
     public static final int MAX_WORKER_QUEUE_SIZE = 1024;
 }

@@ -22,8 +22,8 @@ import java.util.concurrent.atomic.LongAdder;
 /// A consumer that stops reading keeps its memory. While other readers are waiting, a lease is
 /// revoked once it has been held for 5 seconds plus 1 second per megabyte.
 ///
-/// **Threading:** thread-safe, and so is each lease. Callbacks run on any thread, outside all
-/// locks, and must not block.
+/// Thread-safe, as is each lease. Callbacks run on any thread, outside all locks, and must not
+/// block.
 public final class FetchMemory {
 
     private static final long HOLD_MS = 5_000;
@@ -57,22 +57,23 @@ public final class FetchMemory {
         return new Lease(onRevoked);
     }
 
-    /// The size at which a response that covers several partitions should be sent, in bytes.
+    /// Returns the size at which a response that covers several partitions should be sent, in
+    /// bytes.
     public long maxResponseBytes() {
         return Math.max(1, budget.limitBytes() / MIN_RESPONSES);
     }
 
-    /// The number of bytes held or reserved now.
+    /// Returns the number of bytes currently held or reserved.
     public long usedBytes() {
         return budget.usedBytes();
     }
 
-    /// The number of reads that had to wait for memory.
+    /// Returns the number of reads that had to wait for memory.
     public long waits() {
         return waits.sum();
     }
 
-    /// The number of times that a lease was revoked.
+    /// Returns the number of times that a lease was revoked.
     public long revocations() {
         return revocations.sum();
     }
@@ -93,7 +94,7 @@ public final class FetchMemory {
         }
     }
 
-    /// @param nowMs monotonic
+    /// @param nowMs the monotonic time
     void revokeOverdue(long nowMs) {
         for (var lease : holders) {
             if (budget.hasWaiters()) {
@@ -188,12 +189,12 @@ public final class FetchMemory {
             }
         }
 
-        /// Whether [#await] has been called and the reservation has not been made yet.
+        /// Returns whether [#await] has been called and the reservation has not been made yet.
         public synchronized boolean isWaiting() {
             return isWaiting;
         }
 
-        /// The number of bytes added and not released.
+        /// Returns the number of bytes added and not released.
         public synchronized long heldBytes() {
             return heldBytes;
         }

@@ -8,15 +8,16 @@ import org.slf4j.LoggerFactory;
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
 
-/// Counts the bytes that a node holds for one purpose, over all connections. A request that does
-/// not fit waits in FIFO order, and its connection or stream is not read in the meantime.
+/// Limits the bytes that a node holds for one purpose, across all connections. A request that does
+/// not fit waits in FIFO order, and its connection or stream is not read in the meantime, which
+/// applies backpressure.
 ///
 /// A request larger than three quarters of the limit is admitted as soon as that much is free, so
 /// small, long-lived allocations cannot block it. Only such a request takes the count above the
 /// limit, apart from [#charge] and [#tryAcquireAhead].
 ///
-/// **Threading:** thread-safe. A continuation runs outside the lock, on the thread that freed the
-/// memory or on one that is already running continuations.
+/// Thread-safe. A continuation runs outside the lock, on the thread that freed the memory or on one
+/// that is already running continuations.
 public final class MemoryBudget {
 
     private static final Logger LOG = LoggerFactory.getLogger(MemoryBudget.class);
@@ -72,12 +73,13 @@ public final class MemoryBudget {
     /// @param limitBytes the number of bytes that may be held at once; above 0
     public MemoryBudget(long limitBytes) {
         if (limitBytes <= 0) {
-            throw new IllegalArgumentException("limit " + limitBytes + " <= 0");
+            throw new IllegalArgumentException(
+                    "the memory limit must be positive, not " + limitBytes);
         }
         this.limitBytes = limitBytes;
     }
 
-    /// Admits, queues or refuses a request that is already in memory. It is refused when the queue
+    /// Admits, queues or rejects a request that is already in memory. It is rejected when the queue
     /// would hold more than the limit, so at most twice the limit is in memory.
     ///
     /// @param continuation run once, later, and only after [Admission#QUEUED]
@@ -96,7 +98,7 @@ public final class MemoryBudget {
         }
     }
 
-    /// Queues a request for memory that has not been allocated yet. It is never refused.
+    /// Queues a request for memory that has not been allocated yet. It is never rejected.
     ///
     /// @param continuation run once the bytes are counted, possibly before this method returns
     public Waiter await(long bytes, Runnable continuation) {
@@ -185,7 +187,8 @@ public final class MemoryBudget {
                 next.run();
             } catch (RuntimeException | Error e) {
                 // The other admitted requests must still run.
-                LOG.error("A request that had waited for memory failed", e);
+                LOG.error(
+                        "Unexpected error while resuming a request that had waited for memory", e);
             }
         }
     }
@@ -198,21 +201,21 @@ public final class MemoryBudget {
         }
     }
 
-    /// Whether any request is waiting.
+    /// Returns whether any request is waiting.
     public boolean hasWaiters() {
         synchronized (waiting) {
             return !waiting.isEmpty();
         }
     }
 
-    /// The number of bytes counted now, without those of waiting requests.
+    /// Returns the number of bytes in use, excluding those of waiting requests.
     public long usedBytes() {
         synchronized (waiting) {
             return usedBytes;
         }
     }
 
-    /// The limit, in bytes.
+    /// Returns the limit, in bytes.
     public long limitBytes() {
         return limitBytes;
     }

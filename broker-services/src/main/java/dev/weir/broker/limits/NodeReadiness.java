@@ -7,12 +7,11 @@ import dev.weir.broker.error.ErrorReason;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/// Whether the node takes calls. Only moves forward.
-///
-/// **Threading:** any thread.
+/// Tracks whether the node is starting, ready or stopping, and so whether it accepts client
+/// requests. The stage only moves forward. Thread-safe.
 public final class NodeReadiness {
 
-    /// The stages of a node's life.
+    /// The stages of a node's lifecycle, in order.
     public enum Stage {
         STARTING,
         READY,
@@ -28,7 +27,9 @@ public final class NodeReadiness {
         startupBlocker = source;
     }
 
-    /// Moves on; going back is refused.
+    /// Moves to the stage `next`.
+    ///
+    /// @throws IllegalStateException if `next` precedes the current stage
     public synchronized void advance(Stage next) {
         if (next.compareTo(stage) < 0) {
             throw new IllegalStateException(stage + " -> " + next);
@@ -36,12 +37,12 @@ public final class NodeReadiness {
         stage = next;
     }
 
-    /// Where the node is.
+    /// Returns the current stage.
     public Stage stage() {
         return stage;
     }
 
-    /// Why a new call is refused now; empty when it is not.
+    /// Returns the error with which to reject a new request, or empty if the node is ready.
     public Optional<ApiError> rejection() {
         return switch (stage) {
             case STARTING ->
@@ -54,15 +55,13 @@ public final class NodeReadiness {
                                                     cause ->
                                                             "the node cannot finish starting: "
                                                                     + cause)
-                                            .orElse(
-                                                    "the node is starting; repeat a little"
-                                                            + " later")));
+                                            .orElse("the node is starting; retry shortly")));
             case READY -> Optional.empty();
             case STOPPING ->
                     Optional.of(
                             ApiError.of(
                                     ErrorReason.NODE_STOPPING,
-                                    "the node is shutting down; ask another node"));
+                                    "the node is shutting down; retry on another node"));
         };
     }
 }

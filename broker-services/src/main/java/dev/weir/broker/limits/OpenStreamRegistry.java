@@ -4,17 +4,15 @@ package dev.weir.broker.limits;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// The node's open streams, so that a stop can end them.
-///
-/// **Threading:** any thread.
+/// Tracks the node's open client streams so that they can be ended at shutdown. Thread-safe.
 public final class OpenStreamRegistry {
 
     private final Set<Stream> streams = ConcurrentHashMap.newKeySet();
 
-    /// One open stream.
+    /// An open stream.
     public interface Stream {
 
-        /// Takes nothing new, and ends as soon as everything owed is answered.
+        /// Stops accepting requests, and ends the stream once all pending responses are sent.
         void stop();
     }
 
@@ -26,12 +24,12 @@ public final class OpenStreamRegistry {
         streams.remove(stream);
     }
 
-    /// Asks every stream to end. Streams that open later must be refused by then.
+    /// Asks every stream to end. The caller must already be rejecting new streams.
     public void stopAll() {
         streams.forEach(Stream::stop);
     }
 
-    /// Streams that have not ended.
+    /// Returns the number of open streams.
     public int count() {
         return streams.size();
     }

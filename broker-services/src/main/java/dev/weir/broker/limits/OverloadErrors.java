@@ -4,23 +4,23 @@ package dev.weir.broker.limits;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
 
-/// The refusals of a request that is in order, by a node that has too much to do: each names the
-/// limit that was reached.
+/// Builds the `NODE_OVERLOADED` errors for valid requests that the node has no capacity for. Each
+/// error names the limit that was reached.
 public final class OverloadErrors {
 
     private OverloadErrors() {}
 
-    /// No more bytes of requests may be here.
+    /// Returns the error for an exhausted request memory budget.
     public static ApiError ofMemory(MemoryBudget budget) {
         return ApiError.of(
                         ErrorReason.NODE_OVERLOADED,
-                        "the node holds as many bytes of requests as it may; repeat")
+                        "the node's memory limit for in-flight requests is reached; retry")
                 .withViolation(
                         "in.flight.memory.percent",
                         "at most " + budget.limitBytes() + " bytes in flight");
     }
 
-    /// A response does not fit into the memory for responses.
+    /// Returns the error for a response that does not fit into the memory for responses.
     public static ApiError ofResponses(ResponseMemory memory, long responseBytes) {
         return ApiError.of(
                         ErrorReason.NODE_OVERLOADED,
@@ -31,15 +31,13 @@ public final class OverloadErrors {
                         "at most " + memory.maxResponseBytes() + " bytes in one response");
     }
 
-    /// The threads that encode and decode structured records have too much in line.
+    /// Returns the error for a full queue of the threads that encode and decode structured records.
     public static ApiError ofWorkers() {
         return ApiError.of(
                         ErrorReason.NODE_OVERLOADED,
-                        "too many requests wait to be encoded or decoded; repeat")
+                        "too many requests are queued for record encoding or decoding; retry")
                 .withViolation(
                         "worker.threads",
-                        "at most "
-                                + ApiLimits.MAX_WORKER_QUEUE_SIZE
-                                + " requests in line for them");
+                        "at most " + ApiLimits.MAX_WORKER_QUEUE_SIZE + " queued requests");
     }
 }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.limits;
 
-/// Estimates the heap of parsed requests. A request consists of parts (nested messages, strings,
-/// lists), and two bytes on the wire can become a part that takes a hundred or more in memory.
+/// Limits the heap usage of a parsed request by limiting its number of parts (nested messages,
+/// strings and lists). Two bytes on the wire can become a part that takes a hundred or more in
+/// memory.
 public final class ParsedRequestLimits {
 
     /// The estimated heap per part, for the parsed request, the work on it and the response.

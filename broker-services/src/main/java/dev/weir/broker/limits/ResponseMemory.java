@@ -8,18 +8,18 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.function.LongSupplier;
 
-/// Bounds the memory of responses without records, from when they are built until they are sent. A
-/// small request can ask for a large response, for example by naming one resource many times.
+/// Bounds the memory of responses that carry no records, such as metadata, from when they are built
+/// until they are sent. A small request can ask for a large response, for example by naming one
+/// resource many times.
 ///
-/// A response that does not fit is refused rather than queued, so small responses never wait behind
-/// large ones. Before that, memory is taken from clients that have not read their responses for 5
-/// seconds plus 1 second per megabyte.
+/// A response that does not fit is rejected rather than queued, so small responses never wait
+/// behind large ones. Before that, memory is reclaimed from clients that have not read their
+/// responses for 5 seconds plus 1 second per megabyte.
 ///
-/// **Threading:** thread-safe, and so is each lease. Callbacks run outside the lock, and must not
-/// block.
+/// Thread-safe, as is each lease. Callbacks run outside the lock, and must not block.
 public final class ResponseMemory {
 
-    /// Responses up to this serialized size are not counted and never refused.
+    /// Responses up to this serialized size are not counted and never rejected.
     public static final int MAX_UNCOUNTED_BYTES = 16 << 10;
 
     /// The assumed ratio of the heap that a response takes to its serialized size.
@@ -38,7 +38,7 @@ public final class ResponseMemory {
     private long rejections;
 
     /// @param limitBytes the number of bytes that may be held at once
-    /// @param clockMs monotonic
+    /// @param clockMs the monotonic clock, in milliseconds
     public ResponseMemory(long limitBytes, LongSupplier clockMs) {
         this.limitBytes = limitBytes;
         this.clockMs = clockMs;
@@ -49,19 +49,19 @@ public final class ResponseMemory {
         return new Lease();
     }
 
-    /// The serialized size of the largest response, in bytes.
+    /// Returns the maximum serialized size of a response, in bytes.
     public long maxResponseBytes() {
         return limitBytes / HEAP_FACTOR;
     }
 
-    /// The number of bytes counted now.
+    /// Returns the number of bytes in use.
     public long usedBytes() {
         synchronized (unsent) {
             return usedBytes;
         }
     }
 
-    /// The number of responses that did not fit.
+    /// Returns the number of responses that did not fit.
     public long rejections() {
         synchronized (unsent) {
             return rejections;

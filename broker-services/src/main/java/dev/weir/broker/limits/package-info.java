@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// How much a node takes at a time: bytes of requests in flight, sizes, waits, open streams.
+/// Admission control and backpressure for a node: memory budgets for requests, fetches and
+/// responses, limits on sizes and timeouts, the node's readiness, and its open streams.
 ///
-/// What is above a limit is refused with the true cause; what is there already goes on.
+/// New work above a limit waits or is rejected with an error that names the limit. Work that was
+/// already admitted continues.
 @NullMarked
 package dev.weir.broker.limits;
 

@@ -15,12 +15,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
-/// Logback's asynchronous appender, configured never to block, with an exact count of the events
-/// that it drops.
+/// An asynchronous Logback appender that never blocks and keeps an exact count of the events that
+/// it drops.
 ///
-/// At most [#MAX_EVENTS] events or [#MAX_CHARS] characters of messages wait. The last fifth of both
-/// is reserved for warnings and errors. An event is also dropped if the output rejects it. Once the
-/// output works again, a warning reports how many were dropped.
+/// At most [#MAX_EVENTS] events or [#MAX_CHARS] characters of messages are queued. The last fifth
+/// of both is reserved for warnings and errors. An event is also dropped if the output rejects it.
+/// Once the output works again, a warning reports how many were dropped.
 ///
 /// Thread-safe. Only Logback's worker thread touches the output.
 final class AsyncLogAppender extends AsyncAppender {
@@ -116,7 +116,7 @@ final class AsyncLogAppender extends AsyncAppender {
                     notice(
                             event.getLoggerName(),
                             event.getLevel(),
-                            "More lines like the last one are left out for the rest of the"
+                            "Further messages like the previous one are suppressed for up to a"
                                     + " minute"));
         }
     }
@@ -179,7 +179,8 @@ final class AsyncLogAppender extends AsyncAppender {
                 if (hasLastWriteFailed) {
                     dropped.incrementAndGet();
                 } else if (number == accepted.get() || number % MAX_EVENTS == 0) {
-                    // At the end of the backlog, where the gap is, or periodically if it has none.
+                    // Report when the backlog ends, which is where the gap is, or periodically if
+                    // it never ends.
                     reportDropped();
                 }
             } finally {

@@ -8,8 +8,9 @@ import ch.qos.logback.core.encoder.EncoderBase;
 
 import dev.weir.broker.config.TextEscaper;
 
-/// One JSON object a line: `time`, `level`, `logger`, `thread`, `message`, the event's own keys
-/// under `fields`, and `stack` (an array of lines) where there is a stack trace.
+/// Encodes each log event as one line of JSON. The object has `time`, `level`, `logger`, `thread`
+/// and `message`, the event's key-value pairs under `fields`, and any stack trace as an array of
+/// lines under `stack`.
 final class JsonLineEncoder extends EncoderBase<ILoggingEvent> {
 
     @Override

@@ -10,8 +10,8 @@ import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import java.util.logging.SimpleFormatter;
 
-/// Sends what libraries log through `java.util.logging` (gRPC, and the copy of it inside Ratis) the
-/// way of every other line.
+/// Redirects `java.util.logging` records, which gRPC and its shaded copy in Ratis produce, to
+/// SLF4J.
 final class JulToSlf4j extends Handler {
 
     /// JUL holds its loggers weakly: without this reference the level would be forgotten.

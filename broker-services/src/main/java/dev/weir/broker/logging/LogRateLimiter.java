@@ -25,7 +25,7 @@ final class LogRateLimiter {
     /// The action to take for an event.
     enum Decision {
         WRITE,
-        /// Write it, and say that more of its kind are suppressed.
+        /// Write the event, and log that further events of its kind are suppressed.
         WRITE_LAST,
         SUPPRESS
     }
@@ -48,12 +48,12 @@ final class LogRateLimiter {
                 }
             };
 
-    /// @param nowNs monotonic
+    /// @param nowNs the monotonic clock, in nanoseconds
     LogRateLimiter(LongSupplier nowNs) {
         this.nowNs = nowNs;
     }
 
-    /// Counts the event and decides about it.
+    /// Counts the event and returns whether to write it.
     Decision decide(ILoggingEvent event) {
         int line = event.getLevel().isGreaterOrEqual(Level.WARN) ? count(event) : 0;
         if (line == MAX_EVENTS_PER_KIND) {
@@ -62,7 +62,7 @@ final class LogRateLimiter {
         return line < MAX_EVENTS_PER_KIND ? Decision.WRITE : Decision.SUPPRESS;
     }
 
-    /// Which one of its kind it is in this minute, from 1 on.
+    /// Returns the event's position among those of its kind in the current window, starting at 1.
     private int count(ILoggingEvent event) {
         synchronized (windows) {
             var window =

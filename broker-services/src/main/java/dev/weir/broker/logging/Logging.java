@@ -7,7 +7,10 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxy;
 import ch.qos.logback.core.encoder.EncoderBase;
+import ch.qos.logback.core.filter.Filter;
+import ch.qos.logback.core.spi.FilterReply;
 
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
@@ -17,6 +20,7 @@ import dev.weir.broker.config.LoggingLevel;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
+import java.io.ByteArrayOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.OutputStream;
@@ -24,19 +28,20 @@ import java.io.PrintStream;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.ValueLayout;
+import java.nio.file.NoSuchFileException;
 import java.util.Map;
 
-/// Sets up where log lines go, once, at the start of the process and before anything logs.
+/// Configures the process's log output. It must be called once at startup, before anything logs.
 ///
-/// Lines go to standard error, one event a line (a stack trace follows on indented lines of its own
-/// in the text form, and is a field in the JSON form).
+/// Log events go to standard error, one per line. A stack trace follows on indented lines in the
+/// text format, and is a field in the JSON format.
 ///
 /// Logging never blocks: see [AsyncLogAppender]. End the process with [#flushAndHalt] or
 /// `System.exit`, so that queued lines are written.
 public final class Logging {
 
-    /// Libraries that say at INFO what only their authors want to know. A level in the
-    /// configuration goes before these.
+    /// Default levels for libraries that are too verbose at INFO. Configured levels take
+    /// precedence.
     private static final Map<String, Level> LIBRARY_LEVELS =
             Map.of(
                     "org.apache.ratis",
@@ -54,8 +59,8 @@ public final class Logging {
 
     private Logging() {}
 
-    /// Logs as a node's configuration says. Also sends `System.out`, `System.err` and uncaught
-    /// exceptions to the log.
+    /// Starts logging with a node's configuration. Also sends `System.out`, `System.err` and
+    /// uncaught exceptions to the log.
     public static void start(BrokerConfig config) {
         start(
                 config.get(BrokerConfigKey.LOGGING_LEVEL),
@@ -112,7 +117,7 @@ public final class Logging {
     }
 
     /// Calls `_exit`. A halt would hang if one of the JVM's own log lines is stuck in the output.
-    @SuppressWarnings("restricted") // every JVM of Weir is started with access to native code
+    @SuppressWarnings("restricted") // Every Weir JVM is started with native access enabled.
     private static void exitNatively(int exitCode) {
         var linker = Linker.nativeLinker();
         var signature = FunctionDescriptor.ofVoid(ValueLayout.JAVA_INT);
@@ -130,12 +135,12 @@ public final class Logging {
         return current == null || current.flush();
     }
 
-    /// Logs to standard error as text, for looking into a command.
+    /// Starts logging to standard error in the text format, for debugging a CLI command.
     public static void start(LoggingLevel level) {
         start(level, Map.of(), LoggingFormat.TEXT, new FileOutputStream(FileDescriptor.err));
     }
 
-    /// Logs nothing: what a command has to say it prints itself. Logback is not even loaded.
+    /// Disables logging, for CLI commands that print their own output. Logback is not loaded.
     public static void silence() {
         System.setProperty("slf4j.internal.verbosity", "ERROR");
         System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
@@ -180,8 +185,8 @@ public final class Logging {
         JulToSlf4j.install();
     }
 
-    /// Before its first use: with a class that configures nothing `java.util.logging` does not read
-    /// its file, which takes 20 ms, and prints nothing by itself.
+    /// Must run before the first use of `java.util.logging`. A no-op configuration class keeps it
+    /// from reading its configuration file, which takes 20 ms, and from printing on its own.
     private static void prepareJul() {
         System.setProperty("java.util.logging.config.class", Object.class.getName());
     }
@@ -202,5 +207,60 @@ public final class Logging {
             case DEBUG -> Level.DEBUG;
             case TRACE -> Level.TRACE;
         };
+    }
+
+    /// Logs each line written to it as a warning. Replaces `System.out` and `System.err` in a node,
+    /// so that a library that prints cannot block. Lines are split at 8 KiB. Thread-safe.
+    private static final class LoggerOutputStream extends OutputStream {
+
+        private static final int MAX_LINE_BYTES = 8 * 1024;
+
+        private final org.slf4j.Logger logger;
+        private final ByteArrayOutputStream line = new ByteArrayOutputStream();
+
+        LoggerOutputStream(org.slf4j.Logger logger) {
+            this.logger = logger;
+        }
+
+        @Override
+        public synchronized void write(int b) {
+            if (b != '\n') {
+                line.write(b);
+            }
+            if (b == '\n' || line.size() == MAX_LINE_BYTES) {
+                var text = line.toString(UTF_8);
+                line.reset();
+                // Each line is its own template, so the rate limiter does not truncate a long stack
+                // trace.
+                logger.warn(text);
+            }
+        }
+
+        @Override
+        public synchronized void write(byte[] bytes, int from, int length) {
+            for (int i = from; i < from + length; i++) {
+                write(bytes[i]);
+            }
+        }
+    }
+
+    /// Drops the error that Ratis logs when two of its threads write `raft-meta.conf` at once.
+    ///
+    /// The snapshot handler and the apply thread of a new voter share one temporary file without a
+    /// lock, so the slower one finds that it has already been renamed. The file has then been
+    /// written. It only caches a configuration entry of the log, and is checked at every start. All
+    /// other failures to write it are still logged. Both writers and the storage object are
+    /// internal to Ratis, which has no hook to serialize them.
+    private static final class RatisRaceFilter extends Filter<ILoggingEvent> {
+
+        @Override
+        public FilterReply decide(ILoggingEvent event) {
+            boolean isLostRename =
+                    event.getThrowableProxy() instanceof ThrowableProxy proxy
+                            && event.getLoggerName().startsWith("org.apache.ratis.server.storage.")
+                            && proxy.getThrowable() instanceof NoSuchFileException missing
+                            && String.valueOf(missing.getFile()).endsWith("raft-meta.conf.tmp");
+            return isLostRename ? FilterReply.DENY : FilterReply.NEUTRAL;
+        }
     }
 }

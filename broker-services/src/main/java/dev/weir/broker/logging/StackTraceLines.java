@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A failure and its causes as lines, bounded in number.
+/// Formats an exception and its causes as a bounded list of stack trace lines for the log encoders.
 final class StackTraceLines {
 
     private static final int MAX_CAUSES = 10;
@@ -16,7 +16,7 @@ final class StackTraceLines {
 
     private StackTraceLines() {}
 
-    /// The lines, not escaped; empty for no failure.
+    /// Returns the unescaped lines, or an empty list if `failure` is null.
     static List<String> of(@Nullable IThrowableProxy failure) {
         var lines = new ArrayList<String>();
         var current = failure;

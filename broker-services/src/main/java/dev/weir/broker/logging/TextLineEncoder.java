@@ -11,8 +11,11 @@ import dev.weir.broker.config.TextEscaper;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 
-/// `2026-01-31T12:00:00.000Z INFO dev.weir.X - message key=value`, then stack trace lines that
-/// begin with a tab. No text from an event can begin a line: its control characters are escaped.
+/// Encodes each log event as one line of text, followed by any stack trace on lines that begin with
+/// a tab.
+///
+/// The format is `2026-01-31T12:00:00.000Z INFO dev.weir.X - message key=value`. Control characters
+/// are escaped, so text from an event cannot start a new line.
 final class TextLineEncoder extends EncoderBase<ILoggingEvent> {
 
     private static final DateTimeFormatter TIME =

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/// Where log lines go: logback, set up in code, and the escaping that keeps a line one line.
+/// Configures application logging: a non-blocking Logback appender, the text and JSON formats, and
+/// rate limiting. Messages are escaped so that each stays on one line.
 ///
-/// Owns the process-wide logging state, which is set once at the start of the process. Must not see
-/// gRPC, the log engine or the partitions.
+/// [dev.weir.broker.logging.Logging] owns the process-wide state, which is set once at startup.
+/// This package must not depend on gRPC, the log engine or partitions.
 @NullMarked
 package dev.weir.broker.logging;
 

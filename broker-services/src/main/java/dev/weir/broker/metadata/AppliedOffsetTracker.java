@@ -5,15 +5,16 @@ import java.util.ArrayList;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// How far this node's replicas have followed the metadata, and who waits for it.
+/// Tracks the offset of the last metadata image applied to this node's replicas, and lets callers
+/// wait for an offset.
 ///
-/// **Threading:** any thread; waiters complete on the thread that advances.
+/// Thread-safe. Futures complete on the thread that calls [#advance].
 public final class AppliedOffsetTracker {
 
     private final TreeMap<Long, CompletableFuture<Void>> waiting = new TreeMap<>();
     private long offset;
 
-    /// The replicas are what the image of this offset says.
+    /// Records that the image at `newOffset` has been applied.
     public void advance(long newOffset) {
         var reached = new ArrayList<CompletableFuture<Void>>();
         synchronized (waiting) {
@@ -25,15 +26,15 @@ public final class AppliedOffsetTracker {
         reached.forEach(waiter -> waiter.complete(null));
     }
 
-    /// The last offset followed.
+    /// Returns the highest applied offset.
     public long offset() {
         synchronized (waiting) {
             return offset;
         }
     }
 
-    /// Completes when the replicas follow an image at least this new. A copy: whoever bounds the
-    /// wait bounds only his own.
+    /// Returns a future that completes once the applied offset is at least `minOffset`. Each caller
+    /// gets its own copy, so a timeout on it does not affect other callers.
     public CompletableFuture<Void> awaitAtLeast(long minOffset) {
         synchronized (waiting) {
             return offset >= minOffset

@@ -20,8 +20,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Reports this node's topic defaults to the controller for as long as the metadata awaits them
-/// (ADR 29). A controller of an older version rejects the report, so it is retried.
+/// Reports the topic defaults in this node's configuration file to the controller, which uses them
+/// to initialize the cluster-wide defaults (ADR 29). A controller of an older version rejects the
+/// report, so it is retried.
 ///
 /// Thread-safe.
 public final class FileConfigReporter implements AutoCloseable {

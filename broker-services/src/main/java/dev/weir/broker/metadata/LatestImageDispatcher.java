@@ -11,10 +11,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/// Carries images from the thread that applies metadata, which must not wait, to a thread that may:
-/// only the newest one is kept.
-///
-/// **Threading:** the apply thread calls the listener; one thread of its own calls the follower.
+/// Hands metadata images from the metadata apply thread, which must not block, to a consumer on a
+/// dedicated thread, which may. If the consumer falls behind, it gets only the latest image.
 public final class LatestImageDispatcher implements ImageListener, AutoCloseable {
 
     private final Consumer<ClusterImage> consumer;
@@ -24,8 +22,8 @@ public final class LatestImageDispatcher implements ImageListener, AutoCloseable
     private final Thread thread;
     private boolean closed;
 
-    /// @param consumer told the newest image; may block
-    /// @param onFailure told, once, when the follower throws; nothing is followed afterwards
+    /// @param consumer receives the latest image; may block
+    /// @param onFailure called once if the consumer throws; no more images are delivered afterwards
     public LatestImageDispatcher(
             Consumer<ClusterImage> consumer, BiConsumer<String, Throwable> onFailure) {
         this.consumer = consumer;
@@ -34,7 +32,7 @@ public final class LatestImageDispatcher implements ImageListener, AutoCloseable
         thread.setDaemon(true);
     }
 
-    /// Begins to follow.
+    /// Starts the dispatcher thread.
     public void start() {
         thread.start();
     }
@@ -49,7 +47,7 @@ public final class LatestImageDispatcher implements ImageListener, AutoCloseable
         offer(image);
     }
 
-    /// Ends after the image that is being followed.
+    /// Stops the dispatcher, waiting for the consumer to finish the current image.
     @Override
     public void close() {
         synchronized (signal) {
@@ -89,12 +87,13 @@ public final class LatestImageDispatcher implements ImageListener, AutoCloseable
                 }
             }
         } catch (Throwable e) {
-            // An error of the process too: its heartbeats would go on, and it would be elected.
-            onFailure.accept("the node cannot follow the metadata: " + e, e);
+            // Catch errors too: otherwise heartbeats would continue and the node could still be
+            // elected leader.
+            onFailure.accept("the node failed to apply a metadata update: " + e, e);
         }
     }
 
-    /// @return `false` when closed
+    /// Waits for an image. Returns false if the dispatcher is closed.
     private boolean awaitImage() {
         synchronized (signal) {
             while (!closed && latest.get() == null) {

@@ -17,45 +17,53 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/// What a node's services need of the metadata, whether the node votes in the quorum or is fed by
-/// it.
+/// Gives a node's services access to the cluster metadata and the controller, whether the node is a
+/// quorum voter or an observer.
 ///
-/// **Threading:** any thread; nothing here blocks.
+/// Thread-safe; no method blocks.
 ///
-/// **Invariant:** the image never goes back, for any reader.
+/// **Invariant:** no reader ever sees the image go back to a lower offset.
 public interface MetadataSource {
 
-    /// The newest image of this node.
+    /// Returns this node's latest metadata image.
     ClusterImage image();
 
-    /// Completes with an image whose offset is at least `offset`; at once if there is one. Later it
-    /// completes on the thread that applies metadata: what hangs on it only enqueues.
-    /// Exceptionally, with a `CancellationException`, when the node closes. Bound the wait.
+    /// Returns a stage that completes with an image whose offset is at least `offset`, immediately
+    /// if there is one.
+    ///
+    /// Otherwise it completes on the thread that applies metadata, so dependent actions must only
+    /// enqueue work. It fails with a `CancellationException` when the node closes. Callers should
+    /// apply a timeout.
     CompletionStage<ClusterImage> imageAtLeast(long offset);
 
-    /// Tells `listener` the newest image, before this returns or just after, and then every change.
+    /// Sends `listener` the latest image, before or just after this method returns, and then every
+    /// change.
     ImageSubscription subscribe(ImageListener listener);
 
-    /// Opens a watch for a far-away reader.
+    /// Opens a watch on metadata changes for a remote reader.
     ///
     /// @param fromOffset the last offset that the reader has seen; empty if none
-    /// @param signal called when there is something to poll again; only enqueues
+    /// @param signal called when there is more to poll; must only enqueue work
     ImageWatch watch(OptionalLong fromOffset, Runnable signal);
 
-    /// The image as it was. Where this node does not keep it, a voter is asked.
+    /// Returns the image at a past offset. If this node does not store the history, it asks a
+    /// voter.
     ///
-    /// @param offset metadata offset, at least 0; between two batches it means the earlier one
-    /// @return exceptionally when the past cannot be read, or nobody who keeps it answers
+    /// @param offset a metadata offset, at least 0; an offset between two batches selects the
+    ///   earlier one
+    /// @return fails if the history cannot be read or no voter responds
     CompletionStage<ImageLookupResult> imageAt(long offset);
 
-    /// Reads the past that this node keeps, on a thread that may wait for a disk.
+    /// Runs `query` on this node's metadata history, on a thread that may block on disk I/O.
     ///
-    /// @return empty where this node keeps none: ask a voter; exceptionally, when it cannot be read
+    /// @return empty if this node stores no history, in which case the caller must ask a voter;
+    ///   fails if the history cannot be read
     default <T> CompletionStage<Optional<T>> readHistory(Function<MetadataHistory, T> query) {
         return CompletableFuture.completedStage(Optional.empty());
     }
 
-    /// What this node knows about the quorum right now; for people, nothing is decided on it.
+    /// Returns this node's current view of the quorum. It is for display only and must not drive
+    /// decisions.
     QuorumStatus status();
 
     /// Returns how much of the log each voter has, or an empty list if this node is not the leader
@@ -64,6 +72,6 @@ public interface MetadataSource {
         return List.of();
     }
 
-    /// The way to the active controller, wherever it is.
+    /// Returns the gateway that sends commands to the active controller.
     ControllerGateway gateway();
 }

@@ -14,23 +14,23 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
 
-/// Hands out producer ids from blocks that the controller gives this process alone, and the next
-/// epochs of ids that this process gave out.
+/// Allocates producer ids from blocks that the controller reserves for this process, and bumps the
+/// epochs of the ids that this process allocated.
 ///
-/// Ids of a block that is not used up when the process ends are lost; there are 2^63.
+/// The unused ids of a block are lost when the process ends, which is harmless because there are
+/// 2^63 ids.
 ///
-/// **Threading:** any thread; receivers run on the caller's or the controller's thread and must
-/// only enqueue or answer.
+/// Thread-safe. Callbacks run on the caller's or the controller's thread and must not block.
 public final class ProducerIdAllocator {
 
-    /// Producers whose epoch is remembered; the longest idle is forgotten first.
+    /// The number of producers whose epoch is cached. The least recently used is evicted first.
     private static final int MAX_TRACKED_PRODUCERS = 100_000;
 
     private static final int MAX_WAITERS = 10_000;
 
-    /// The timeout doubles with each unanswered request, up to this many times. Every request
-    /// allocates a new block, so a controller that is slower than the timeout would never deliver
-    /// one.
+    /// The timeout doubles with each request that gets no response, up to this many times. Every
+    /// request allocates a new block, so a controller that is slower than the timeout would never
+    /// deliver one.
     private static final int MAX_TIMEOUT_DOUBLINGS = 3;
 
     private final ControllerGateway gateway;
@@ -44,24 +44,24 @@ public final class ProducerIdAllocator {
     private boolean isRequestInFlight;
     private volatile int timeoutDoublings;
 
-    /// What one caller gets.
+    /// The result of an allocation.
     public sealed interface Result {
 
-        /// An identity that nobody else has.
+        /// A producer id and epoch that no other producer has.
         record Allocated(long producerId, int epoch) implements Result {}
 
-        /// The named epoch is not the last one that was given out for the id.
+        /// The caller's epoch is not the latest epoch of the producer id.
         record Fenced(int lastEpoch) implements Result {}
 
-        /// The controller gave no block.
+        /// The controller did not allocate a block.
         record Failed(CommandOutcome outcome) implements Result {}
 
-        /// Too many callers wait for a block.
+        /// Too many callers are already waiting for a block.
         record Busy() implements Result {}
     }
 
-    /// @param incarnation of this process, as registered
-    /// @param timeout how long the first request to the controller may take
+    /// @param incarnation the incarnation id with which this process registered
+    /// @param timeout the timeout of the first request to the controller
     public ProducerIdAllocator(
             ControllerGateway gateway, int nodeId, UUID incarnation, Duration timeout) {
         this.gateway = gateway;
@@ -70,7 +70,7 @@ public final class ProducerIdAllocator {
         this.timeout = timeout;
     }
 
-    /// A new id, at epoch 0.
+    /// Allocates a new producer id with epoch 0.
     public void allocate(Consumer<Result> callback) {
         Result result;
         boolean shouldRequest = false;
@@ -93,10 +93,11 @@ public final class ProducerIdAllocator {
         }
     }
 
-    /// The next epoch of an id. A new id at epoch 0 where this process did not give the id out, or
-    /// has forgotten it, or its epochs are used up: only who gave the last epoch may give the next.
+    /// Bumps the epoch of a producer id. Only the process that issued the last epoch may issue the
+    /// next, so this allocates a new id with epoch 0 if the id was not allocated here, has been
+    /// evicted, or has exhausted its epochs.
     ///
-    /// @param lastEpoch the epoch that the caller holds
+    /// @param lastEpoch the producer's current epoch
     public void nextEpoch(long producerId, int lastEpoch, Consumer<Result> callback) {
         Result result = null;
         synchronized (this) {

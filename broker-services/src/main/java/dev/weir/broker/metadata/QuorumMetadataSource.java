@@ -19,11 +19,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 
-/// The metadata of a node that votes in the quorum: its own.
+/// The [MetadataSource] of a quorum voter, which reads from the node's own replica of the metadata
+/// log.
 ///
-/// @param quorum this node's part in the quorum
-/// @param gateway the way to the active controller, here or elsewhere
-/// @param historyExecutor reads the past, which takes up to some hundred milliseconds; bounded
+/// @param quorum this node's member of the quorum
+/// @param gateway sends commands to the active controller, on this node or another
+/// @param historyExecutor a bounded executor for history reads, which take up to a few hundred
+///   milliseconds
 public record QuorumMetadataSource(
         MetadataQuorum quorum, ControllerGateway gateway, Executor historyExecutor)
         implements MetadataSource {

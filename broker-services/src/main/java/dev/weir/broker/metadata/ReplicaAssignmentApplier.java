@@ -28,11 +28,13 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 
-/// Turns images into what this node's replicas have to become. Compares whole images: what lies
-/// between two of them does not matter, so a slow disk makes the next step larger, never a queue.
+/// Applies metadata images to this node's replicas: creates, updates and removes them to match each
+/// image.
 ///
-/// **Threading:** one thread at a time, the one that follows the metadata; it may block while
-/// partitions open.
+/// It compares whole images instead of replaying deltas, so a slow disk makes the next update
+/// larger but never builds a queue.
+///
+/// Not thread-safe: called by one thread at a time, which may block while partitions open.
 public final class ReplicaAssignmentApplier {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaAssignmentApplier.class);
@@ -44,9 +46,10 @@ public final class ReplicaAssignmentApplier {
     private final Consumer<ClusterImage> onApplied;
     private ClusterImage current = ClusterImage.EMPTY;
 
-    /// @param fileConfigs the broker's own values of dynamic keys
-    /// @param registrationOffset images below it are of an earlier life and not acted on
-    /// @param onApplied told each image that the replicas now follow
+    /// @param fileConfigs the values of dynamic keys in this broker's configuration file
+    /// @param registrationOffset images below this offset predate this process's registration and
+    ///   are ignored
+    /// @param onApplied receives each image after it has been applied
     public ReplicaAssignmentApplier(
             int nodeId,
             Map<String, String> fileConfigs,
@@ -60,7 +63,7 @@ public final class ReplicaAssignmentApplier {
         this.onApplied = onApplied;
     }
 
-    /// Makes the replicas what the image says. Older images than the last are ignored.
+    /// Updates the replicas to match `image`. An image older than the last applied one is ignored.
     public void apply(ClusterImage image) {
         boolean older = image.offset() < registrationOffset || image.offset() < current.offset();
         if (older) {
@@ -68,14 +71,17 @@ public final class ReplicaAssignmentApplier {
         }
         var changes = computeChanges(image);
         if (!changes.isEmpty()) {
-            LOG.debug("metadata offset {}: {} replica changes", image.offset(), changes.size());
+            LOG.debug(
+                    "Applying metadata offset {} with {} replica changes",
+                    image.offset(),
+                    changes.size());
             partitions.apply(image.offset(), changes);
         }
         current = image;
         onApplied.accept(image);
     }
 
-    /// Images share what did not change, so identity says enough, and at once.
+    /// Images share their unchanged parts, so cheap identity comparisons suffice.
     @SuppressWarnings("ReferenceEquality")
     private List<ReplicaChange> computeChanges(ClusterImage image) {
         var changes = new ArrayList<ReplicaChange>();
@@ -93,8 +99,8 @@ public final class ReplicaAssignmentApplier {
         return changes;
     }
 
-    /// Nodes that this image tells something else of: who leads has to know the process, and
-    /// whether it may join.
+    /// Returns the brokers whose state has changed. A leader needs each follower's incarnation and
+    /// its eligibility for the ISR.
     @SuppressWarnings("ReferenceEquality")
     private Set<Integer> changedBrokers(ClusterImage image) {
         if (image.brokers() == current.brokers()) {
@@ -114,13 +120,14 @@ public final class ReplicaAssignmentApplier {
         return changed;
     }
 
-    /// The values that topics inherit, which also depend on which brokers are registered.
+    /// Returns the values that topics inherit, which also depend on which brokers are registered.
     private List<String> defaults(ClusterImage image) {
         var resolver = new ConfigResolver(image, nodeId, fileConfigs);
         return TopicDefaults.keys().stream().map(key -> resolver.inherited(key).value()).toList();
     }
 
-    /// Cluster values reach every topic.
+    /// Returns whether the topic's configuration has changed, or the cluster's, which affects every
+    /// topic.
     private boolean configsDiffer(TopicImage topic, ClusterImage image) {
         return differs(image, new ConfigScope.Topic(topic.topicId()))
                 || differs(image, new ConfigScope.Cluster());
@@ -130,7 +137,7 @@ public final class ReplicaAssignmentApplier {
         return !image.configs().of(scope).equals(current.configs().of(scope));
     }
 
-    /// @param before what was followed last; null to bring all partitions of the topic again
+    /// @param before the topic in the last applied image; null to update all of its partitions
     @SuppressWarnings("ReferenceEquality")
     private void addAssigned(
             TopicImage topic,
@@ -208,7 +215,8 @@ public final class ReplicaAssignmentApplier {
                 broker.filter(b -> mayJoin(b, state.directoryOf(node))).isPresent());
     }
 
-    /// As the controller judges it, or who leads would propose in vain.
+    /// Returns whether a replica may join the ISR. This must match the controller's rule, or
+    /// leaders would make proposals that are rejected.
     private static boolean mayJoin(BrokerState broker, UUID directory) {
         return !broker.isFenced()
                 && !broker.isShuttingDown()

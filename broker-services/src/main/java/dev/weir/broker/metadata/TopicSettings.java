@@ -16,16 +16,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
-/// The settings in effect for a topic's partitions, as [ConfigResolver] resolves them.
-///
-/// @param partition for the replica
-/// @param log for its log
+/// The effective replica and log configuration of a topic's partitions, as resolved by
+/// [ConfigResolver].
 public record TopicSettings(PartitionConfig partition, LogConfig log) {
 
-    /// What counts for one topic.
+    /// Resolves the settings of one topic.
     ///
-    /// @param file the broker's own values of dynamic keys
-    /// @param replicationFactor replicas of the topic's partitions
+    /// @param file the values of dynamic keys in this broker's configuration file
     public static TopicSettings of(
             ClusterImage image,
             int nodeId,
@@ -82,7 +79,7 @@ public record TopicSettings(PartitionConfig partition, LogConfig log) {
             return resolver.forTopic(key, topicId, replicationFactor).number();
         }
 
-        /// Whether a list of words has one.
+        /// Returns whether the key's comma-separated value contains `word`.
         boolean has(ConfigKey key, String word) {
             var value = resolver.forTopic(key, topicId, replicationFactor).value();
             return List.of(value.split(",")).contains(word);

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The node's dealings with the metadata quorum as a broker: its registration, its heartbeat, the
-/// image that its replicas follow, and producer ids.
+/// The broker's use of the cluster metadata: reading metadata images, applying them to the local
+/// replicas, and allocating producer ids.
 ///
-/// [dev.weir.broker.metadata.ReplicaAssignmentApplier] owns the order in which images reach the
-/// replicas. Sees images and the controller's gateway; it must not see gRPC, log files or Ratis.
+/// [dev.weir.broker.metadata.MetadataSource] provides the images, and
+/// [dev.weir.broker.metadata.ReplicaAssignmentApplier] applies them to the replicas in order. This
+/// package uses images and the controller gateway. It must not depend on gRPC, log files or Ratis.
 @NullMarked
 package dev.weir.broker.metadata;
 

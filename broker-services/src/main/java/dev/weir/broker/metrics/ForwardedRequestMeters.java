@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.metrics;
 
-/// Counts calls that other nodes carry here for their clients, so that the cluster's sum is right:
-/// what is stored or read counts where that happens, what a client asked and was refused counts at
-/// the node that it asked.
+/// Records the metrics of requests that other nodes forward to this one, without counting anything
+/// twice across the cluster.
 ///
-/// @param meters the node's
+/// Stored and fetched records are counted here. Received requests, errors and streams are counted
+/// by the node that the client contacted.
+///
+/// @param meters this node's meters
 public record ForwardedRequestMeters(RequestMeters meters) implements RequestMeters {
 
     @Override

@@ -16,11 +16,11 @@ import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
-/// `GET /metrics` in Prometheus' text format, and `GET /health`: 200 while the node serves, else
-/// 503. Nothing else.
+/// An HTTP server for monitoring. `GET /metrics` returns the node's metrics in the Prometheus text
+/// format, and `GET /health` returns 200 if the node is ready and 503 if not.
 ///
-/// **Threading:** a virtual thread per request, so that slow clients do not block others. Two
-/// scrapes are rendered at a time.
+/// Each request runs on its own virtual thread, so that slow clients do not block others. At most
+/// two scrapes are rendered at a time.
 public final class MetricsEndpoint implements AutoCloseable {
 
     private static final int MAX_CONCURRENT_SCRAPES = 2;
@@ -32,9 +32,9 @@ public final class MetricsEndpoint implements AutoCloseable {
     private final Semaphore scrapes = new Semaphore(MAX_CONCURRENT_SCRAPES);
     private final Function<Headers, Optional<String>> requestValidator;
 
-    /// Listens from now on.
+    /// Binds the address and starts serving.
     ///
-    /// @param ready whether the node serves
+    /// @param ready whether the node is ready to serve clients
     /// @param requestValidator returns the reason to reject a request for `/metrics`, or empty to
     ///   serve it
     /// @throws UncheckedIOException if the address cannot be bound
@@ -54,7 +54,7 @@ public final class MetricsEndpoint implements AutoCloseable {
         server.start();
     }
 
-    /// The port that is listened on; useful when 0 was asked for.
+    /// Returns the bound port, which is useful if port 0 was requested.
     public int port() {
         return server.getAddress().getPort();
     }
@@ -69,7 +69,7 @@ public final class MetricsEndpoint implements AutoCloseable {
             throws IOException {
         try (exchange) {
             if (!exchange.getRequestMethod().equals("GET")) {
-                send(exchange, 405, "GET only\n");
+                send(exchange, 405, "only GET is supported\n");
                 return;
             }
             switch (exchange.getRequestURI().getPath()) {
@@ -78,7 +78,7 @@ public final class MetricsEndpoint implements AutoCloseable {
                     boolean isReady = ready.getAsBoolean();
                     send(exchange, isReady ? 200 : 503, isReady ? "ready\n" : "not ready\n");
                 }
-                default -> send(exchange, 404, "/metrics or /health\n");
+                default -> send(exchange, 404, "not found; use /metrics or /health\n");
             }
         }
     }

@@ -1,215 +1,255 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.metrics;
 
-/// Every meter that the node itself registers. `docs/metrics.md` is written from this list, and a
-/// test holds page and registry to it. The names of the JVM's and of Ratis' meters are theirs.
+/// The name, type and description of every metric that a node registers, apart from those of the
+/// JVM and Ratis.
+///
+/// `docs/reference/metrics.md` is generated from this list, and a test checks that the page and the
+/// registry match it.
 public enum NodeMetric {
     PRODUCE_REQUESTS(
             "weir_produce_requests_total",
             "counter",
-            "Produce requests that clients sent to this node, on streams and as calls."),
-    PRODUCE_BYTES("weir_produce_received_bytes_total", "counter", "Size of those requests."),
+            "Produce requests that this node received from clients, on streams or as single"
+                    + " calls."),
+    PRODUCE_BYTES(
+            "weir_produce_received_bytes_total",
+            "counter",
+            "Total size of the produce requests that this node received from clients."),
     PRODUCE_RECORDS(
             "weir_produce_records_total",
             "counter",
-            "Records that were stored at this node, as their leader, and acknowledged; duplicates"
-                    + " included."),
+            "Records that this node stored and acknowledged as the partition leader, including"
+                    + " duplicates from retries."),
     PRODUCE_FORWARDED(
             "weir_produce_forwarded_records_total",
             "counter",
-            "Records that clients sent to this node and that another one leads and stored: it"
-                    + " counts them as its own."),
+            "Records that this node forwarded to a leader on another node and that were stored"
+                    + " there. The leader also counts them as produced records."),
     PRODUCE_BUDGET_WAITS(
             "weir_produce_budget_waits_total",
             "counter",
-            "Requests that waited for memory because `in.flight.memory.percent` was reached."),
+            "Produce requests that had to wait for memory because the `in.flight.memory.percent`"
+                    + " limit was reached."),
     PRODUCE_BUDGET_USED(
             "weir_produce_budget_used_bytes",
             "gauge",
-            "Bytes of clients' requests that are held now, those that wait for room not counted."),
+            "Memory currently held by produce requests from clients, excluding requests that are"
+                    + " waiting for memory."),
     FORWARDED_BUDGET_USED(
             "weir_produce_forwarded_budget_used_bytes",
             "gauge",
-            "Bytes of requests of other nodes, for their clients, that are held now."),
+            "Memory currently held by produce requests that other nodes forwarded to this node."),
     REQUEST_BUDGET_USED(
             "weir_request_budget_used_bytes",
             "gauge",
-            "Bytes held for requests other than produce requests, of clients and other nodes."),
+            "Memory currently held by requests other than produce requests, from clients and other"
+                    + " nodes."),
     FETCH_MEMORY_USED(
             "weir_fetch_memory_used_bytes",
             "gauge",
-            "Bytes of records that have been read for consumers and not sent yet."),
+            "Memory currently held by records that have been read for consumers but not yet sent."),
     FETCH_MEMORY_WAITS(
             "weir_fetch_memory_waits_total",
             "counter",
-            "Reads that waited for memory because other consumers held all of it."),
+            "Fetches that had to wait because other consumers held all of the fetch memory."),
     FETCH_MEMORY_REVOCATIONS(
             "weir_fetch_memory_revocations_total",
             "counter",
-            "Times that memory was taken from a consumer that did not read, because other consumers"
-                    + " were waiting for it."),
+            "Times that fetch memory was reclaimed from a consumer that had stopped reading,"
+                    + " because other consumers were waiting for it."),
     RESPONSE_MEMORY_USED(
             "weir_response_memory_used_bytes",
             "gauge",
-            "Bytes of large responses without records that are being built or have not been sent"
-                    + " yet."),
+            "Memory currently held by large responses that carry no records, such as metadata,"
+                    + " while they are built or wait to be sent."),
     RESPONSE_MEMORY_REJECTIONS(
             "weir_response_memory_rejections_total",
             "counter",
-            "Responses that were dropped because they did not fit into memory."),
+            "Responses that were dropped because they did not fit into the memory for responses."),
     GROUP_MEMORY_USED(
             "weir_group_memory_used_bytes",
             "gauge",
-            "Estimated heap of the consumer groups that this node coordinates."),
+            "Estimated heap usage of the consumer groups that this node coordinates."),
     GROUP_MEMORY_LIMIT(
             "weir_group_memory_limit_bytes",
             "gauge",
-            "Size above which no consumer group may grow. New groups are refused from three"
-                    + " quarters of it."),
+            "Limit on the heap usage of the consumer groups that this node coordinates. New groups"
+                + " are rejected above three quarters of the limit, and existing groups cannot grow"
+                + " beyond it."),
     FETCH_RESPONSES(
             "weir_fetch_responses_total",
             "counter",
-            "Answers with batches that this node read, on streams and as calls."),
-    FETCH_BYTES("weir_fetch_sent_bytes_total", "counter", "Size of those batches."),
+            "Fetch responses with record batches that this node read from its own replicas, on"
+                    + " streams or as single calls."),
+    FETCH_BYTES(
+            "weir_fetch_sent_bytes_total",
+            "counter",
+            "Total size of the record batches that this node read from its own replicas and sent in"
+                    + " fetch responses."),
     CONSUME_SKIPPED(
             "weir_consume_skipped_batches_total",
             "counter",
-            "Damaged batches that `Consume` streams left out because `skip_corrupt` was set. Their"
-                    + " records are lost to those groups."),
+            "Corrupt batches that `Consume` streams skipped because `skip_corrupt` was set. The"
+                    + " affected groups never receive their records."),
     FETCH_FORWARDED(
             "weir_fetch_forwarded_bytes_total",
             "counter",
-            "Size of the batches that this node passed on from another one, which counts them as"
-                    + " its own."),
+            "Total size of the record batches that this node relayed to consumers from other nodes."
+                    + " Those nodes also count them as sent bytes."),
     REQUEST_ERRORS(
             "weir_request_errors_total",
             "counter",
-            "Refused requests and calls of clients, by `api` and `reason` (`docs/errors.md`)."),
-    STREAMS("weir_streams_open", "gauge", "Open streams of clients, by `api`."),
+            "Client requests that failed with an error, by `api` and `reason`. The reasons are"
+                    + " listed in `docs/reference/errors.md`."),
+    STREAMS(
+            "weir_streams_open",
+            "gauge",
+            "Open client streams, by `api`: `produce`, `fetch`, `group` or `watch`."),
     CONNECTIONS("weir_connections_open", "gauge", "Open client connections."),
     NODE_CONNECTIONS(
             "weir_internal_connections_open",
             "gauge",
-            "Open connections of other nodes, those of this node to itself included."),
+            "Open connections on the internal listener, including this node's connections to"
+                    + " itself."),
     CONNECTION_REJECTIONS(
             "weir_connection_rejections_total",
             "counter",
-            "Client connections closed at once because `max.connections` was reached."),
+            "Client connections that were closed immediately because `max.connections` was"
+                    + " reached."),
     KAFKA_CONNECTIONS(
             "weir_kafka_open_connections",
             "gauge",
-            "Open connections of Kafka's clients; they are among the client connections too."),
+            "Open client connections that use the Kafka protocol. They are also counted as client"
+                    + " connections."),
     KAFKA_REQUESTS(
             "weir_kafka_requests_total",
             "counter",
-            "Requests of Kafka's clients, by `request` as Kafka names them: `produce`, `fetch`."),
+            "Kafka protocol requests, by `request`: the Kafka API name in lower case, such as"
+                    + " `produce` or `fetch`."),
     KAFKA_CLOSED(
             "weir_kafka_closed_connections_total",
             "counter",
-            "Connections of Kafka's clients that the node closed, by `cause`: `request` for one"
-                    + " that cannot be read or answered, `idle` for a client that neither asks nor"
-                    + " reads, `internal_error` for a fault of the node, which its log has."),
+            "Kafka protocol connections that this node closed, by `cause`: `request` (a request"
+                + " could not be parsed or responded to), `idle` (the client neither sent requests"
+                + " nor read responses), or `internal_error` (see the node's log)."),
     REPLICATION_SENT(
             "weir_replication_sent_bytes_total",
             "counter",
-            "Size of the batches that went to followers."),
+            "Total size of the record batches that this node sent to followers."),
     REPLICATION_RECEIVED(
             "weir_replication_received_bytes_total",
             "counter",
-            "Size of the batches that came from leaders."),
+            "Total size of the record batches that this node received from leaders."),
     REPLICATION_LINKS(
             "weir_replication_open_links",
             "gauge",
-            "Replication streams with other nodes, in both directions: two lanes a pair and"
-                    + " direction."),
+            "Open replication streams between this node and others. Each pair of nodes has up to"
+                    + " two per direction: one for in-sync replicas and one for replicas that are"
+                    + " catching up."),
     REPLICATION_BREAKS(
             "weir_replication_broken_links_total",
             "counter",
-            "Replication streams that ended; each is opened again when a partition needs it."),
+            "Replication streams that ended. A stream is reopened when a partition needs it."),
     REPLICATION_BUDGET_USED(
             "weir_replication_budget_used_bytes",
             "gauge",
-            "Bytes of batches from leaders that are held now."),
+            "Memory currently held by record batches that were received from leaders and not yet"
+                    + " written."),
     FLUSHES(
             "weir_flush_duration_seconds",
             "histogram",
-            "How long a flush of one log took; its count is the number of flushes."),
+            "Time taken to flush one partition's log to disk. The histogram's count is the number"
+                    + " of flushes."),
     FLUSH_OLDEST(
-            "weir_flush_oldest_seconds", "gauge", "Age of the oldest flush that has not ended."),
+            "weir_flush_oldest_seconds",
+            "gauge",
+            "Age of the oldest flush that is still in progress, or 0 if there is none."),
     WORK_OLDEST(
             "weir_node_work_oldest_seconds",
             "gauge",
-            "Age of the oldest work that has not ended: a flush, or calls that wait because a disk"
-                    + " holds up a write."),
-    PARTITIONS("weir_partitions_hosted", "gauge", "Partitions that this node has a copy of."),
+            "Age of this node's oldest unfinished flush or queued task. A growing value indicates a"
+                    + " hung disk or an overloaded machine."),
+    PARTITIONS("weir_partitions_hosted", "gauge", "Partitions that have a replica on this node."),
     PARTITIONS_LEADING("weir_partitions_leading", "gauge", "Partitions that this node leads."),
-    PARTITIONS_OFFLINE("weir_partitions_offline", "gauge", "Partitions here that take no calls."),
+    PARTITIONS_OFFLINE(
+            "weir_partitions_offline",
+            "gauge",
+            "Replicas on this node that are offline and reject all requests."),
     PARTITIONS_AHEAD(
             "weir_partitions_ahead",
             "gauge",
-            "Partitions whose copy here has committed records that their leader lacks: it keeps"
-                    + " them, and does not follow (`weir explain partition`)."),
+            "Replicas on this node that have committed records that their leader lacks. Such a"
+                    + " replica keeps the records and stops replicating; see `weir explain"
+                    + " partition`."),
     PARTITION_COMMITTED_TRUNCATIONS(
             "weir_partition_committed_truncations_total",
             "counter",
-            "Times that a copy here gave up records that it knew to be committed: only an"
-                    + " unclean election may do that."),
+            "Times that a replica on this node truncated records that it knew to be committed. Only"
+                    + " an unclean leader election should cause this."),
     DIRECTORY_FAILED(
             "weir_storage_failed_directories",
             "gauge",
-            "Data directories that failed, or are not there, and take no records."),
+            "Data directories of this node that have failed or are missing, and accept no writes."),
     OPEN_FILES(
             "weir_storage_open_files",
             "gauge",
-            "Files of partitions that are open. Those that nobody uses are closed, and at the limit"
-                    + " the one unused for longest."),
+            "Open partition files. Idle files are closed, and at the limit the least recently used"
+                    + " file is closed."),
     SCRUBBED(
             "weir_scrub_checked_bytes_total",
             "counter",
-            "Bytes of records lying still that were compared with what had been written."),
+            "Bytes of stored records that the background scrubber has checked for corruption."),
     SCRUB_OLDEST(
             "weir_scrub_oldest_check_seconds",
             "gauge",
-            "Time since the last look at the segment that waits longest for one; since the start"
-                    + " where there was none."),
+            "Time since the scrubber last checked the least recently checked segment. A segment"
+                    + " that has not been checked yet counts from the node's start."),
     CORRUPT_RANGES(
             "weir_scrub_corrupt_ranges_total",
             "counter",
-            "Places in stored records, of some KiB each, that were not what had been written: the"
-                    + " disk may be failing."),
+            "Corrupt ranges, of a few KiB each, that were found in stored records. An increase may"
+                    + " indicate a failing disk."),
     REPAIRED_RANGES(
             "weir_scrub_repaired_ranges_total",
             "counter",
-            "Those of them that were mended with other replicas' records."),
+            "Corrupt ranges that were repaired with records from other replicas."),
     CORRUPT_PARTITIONS(
             "weir_scrub_corrupt_partitions",
             "gauge",
-            "Partitions whose copy here is known to be damaged now, and not mended yet."),
-    METADATA_OFFSET("weir_metadata_image_offset", "gauge", "Metadata offset of the node's image."),
+            "Replicas on this node with known corruption that has not been repaired yet."),
+    METADATA_OFFSET(
+            "weir_metadata_image_offset",
+            "gauge",
+            "Offset of the latest cluster metadata that this node has."),
     METADATA_APPLIED(
             "weir_metadata_followed_offset",
             "gauge",
-            "Metadata offset that the node's partitions follow."),
-    QUORUM_TERM("weir_quorum_current_term", "gauge", "Raft term of the metadata quorum."),
+            "Offset of the latest cluster metadata that has been applied to this node's replicas."),
+    QUORUM_TERM(
+            "weir_quorum_current_term",
+            "gauge",
+            "Current Raft term of the metadata quorum, as known to this node."),
     QUORUM_COMMITTED(
             "weir_quorum_committed_index", "gauge", "Last committed index of the metadata log."),
     QUORUM_APPLIED("weir_quorum_applied_index", "gauge", "Last applied index of the metadata log."),
     CONTROLLER_ACTIVE(
             "weir_controller_active",
             "gauge",
-            "1 where this node is the active controller, else 0."),
+            "1 if this node is the active controller, otherwise 0."),
     CLUSTER_HEALTH(
             "weir_cluster_health_status",
             "gauge",
-            "The cluster's health: 0 healthy, 1 degraded, 2 unhealthy. This and the next nine"
-                    + " metrics are the result of the health evaluation on the active controller."
-                    + " On other nodes, and whenever a value is unknown, it is NaN, never 0."),
+            "Cluster health: 0 is healthy, 1 is degraded, 2 is unhealthy. The active controller's"
+                + " health evaluation supplies all cluster metrics and the two consumer lag"
+                + " metrics. On other nodes, and whenever a value is unknown, they are NaN, never"
+                + " 0."),
     CLUSTER_FINDINGS(
             "weir_cluster_findings",
             "gauge",
-            "Current health findings by `code` (`docs/health.md`), `severity` (`broken` or"
-                    + " `degraded`) and `node` (empty unless the finding is about one). A series"
-                    + " exists only while it has findings."),
+            "Current health findings (problems), by `code` (see `docs/guides/health.md`),"
+                    + " `severity` (`broken` or `degraded`) and `node` (empty unless the finding is"
+                    + " about one node). A series exists only while it has findings."),
     CLUSTER_UNAVAILABLE_VOTERS(
             "weir_cluster_unavailable_voters",
             "gauge",
@@ -217,46 +257,54 @@ public enum NodeMetric {
     CLUSTER_SPARE_VOTERS(
             "weir_cluster_spare_voters",
             "gauge",
-            "How many more voters can fail before the metadata quorum loses its majority."),
+            "Number of additional voters that can fail before the metadata quorum loses its"
+                    + " majority."),
     CLUSTER_OFFLINE(
             "weir_cluster_offline_partitions",
             "gauge",
-            "Partitions of the whole cluster that have no leader."),
+            "Partitions in the cluster that have no leader."),
     CLUSTER_UNDER_MIN_ISR(
             "weir_cluster_under_min_isr_partitions",
             "gauge",
-            "Partitions that are led and take no writes with acks=all: fewer replicas are in sync"
-                    + " than `min.insync.replicas` asks for."),
+            "Partitions in the cluster that have a leader but fewer in-sync replicas than"
+                    + " `min.insync.replicas`. They reject writes with acks=all."),
     CLUSTER_OUT_OF_SYNC(
             "weir_cluster_under_replicated_partitions",
             "gauge",
-            "Partitions without a leader, or with a replica that is not in sync."),
+            "Partitions in the cluster that have an out-of-sync replica or no leader."),
     CLUSTER_FENCED(
             "weir_cluster_fenced_nodes",
             "gauge",
-            "Nodes that the cluster knows and does not hear."),
+            "Registered nodes that the controller has fenced, usually because they are down or"
+                    + " unreachable."),
     GROUP_MAX_LAG(
             "weir_group_max_lag_seconds",
             "gauge",
-            "Age of the oldest unread record of the consumer group that is furthest behind,"
-                    + " without abandoned groups. `weir explain cluster` names the group."),
+            "Time lag of the consumer group that is furthest behind: the age of its oldest"
+                + " unconsumed record. Abandoned groups are excluded. `weir explain cluster` names"
+                + " the group."),
     GROUPS_FALLING_BEHIND(
             "weir_groups_falling_behind",
             "gauge",
-            "Consumer groups, without abandoned ones, whose lag grew in the last minute."),
+            "Consumer groups whose lag grew in the last minute, excluding abandoned groups."),
     STORAGE_FREE(
             "weir_storage_free_bytes",
             "gauge",
-            "Free room of the data directory that has the least, compared with its size. NaN if no"
-                    + " file system responds."),
-    STORAGE_SIZE("weir_storage_size_bytes", "gauge", "Size of the file system of that directory."),
-    NODE_READY("weir_node_ready", "gauge", "1 while the node serves, else 0."),
+            "Free space in this node's fullest data directory, that is, the one with the lowest"
+                    + " percentage free. NaN if no file system responds."),
+    STORAGE_SIZE(
+            "weir_storage_size_bytes",
+            "gauge",
+            "Size of the file system that holds this node's fullest data directory."),
+    NODE_READY(
+            "weir_node_ready", "gauge", "1 if this node is ready to serve clients, otherwise 0."),
 
     GC_OVERLOADED(
             "weir_node_gc_overloaded",
             "gauge",
-            "1 from when garbage collection pauses take half of this node's time until it has"
-                    + " recovered. Healthy nodes lead its partitions meanwhile."),
+            "1 from the time that garbage collection pauses take half of this node's time until the"
+                    + " node has recovered, otherwise 0. Meanwhile, its leaderships move to healthy"
+                    + " nodes where possible."),
 
     LOGGING_DROPPED(
             "weir_logging_dropped_lines_total",
@@ -266,8 +314,9 @@ public enum NodeMetric {
     CLOCK_UNRELIABLE(
             "weir_node_clock_unreliable",
             "gauge",
-            "1 while this node's clock cannot be right: it removes nothing for its age, and leads"
-                    + " nothing that others can (docs/operations.md, Clocks).");
+            "1 while this node's clock is unreliable, otherwise 0. Meanwhile, the node suspends"
+                + " time-based retention, and its leaderships move to other nodes where possible."
+                + " See Clocks in `docs/guides/operations.md`.");
 
     private final String prometheusName;
     private final String kind;
@@ -279,22 +328,22 @@ public enum NodeMetric {
         this.description = description;
     }
 
-    /// The name as `/metrics` shows it: `weir_<area>_<thing>_<unit>`, counters with `_total`.
+    /// Returns the name that `/metrics` shows. Counters end in `_total`.
     public String prometheusName() {
         return prometheusName;
     }
 
-    /// `counter`, `gauge` or `histogram`.
+    /// Returns `counter`, `gauge` or `histogram`.
     public String kind() {
         return kind;
     }
 
-    /// What is counted, in Markdown.
+    /// Returns the description, in Markdown.
     public String description() {
         return description;
     }
 
-    /// The name without the suffix that the registry adds to its kind.
+    /// Returns the name without the suffix that the registry appends for the metric's type.
     String meterName() {
         return switch (kind) {
             case "counter" -> without("_total");

@@ -30,9 +30,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 
-/// The node's meters. Gauges read what they show when they are asked; nothing is per partition.
+/// Holds the node's Micrometer registry and records its metrics. Gauges read their values at scrape
+/// time, and no metric is per partition.
 ///
-/// **Threading:** any thread; counting never blocks.
+/// Thread-safe; recording never blocks.
 public final class NodeMetrics implements RequestMeters, ReplicationLinkMeters, AutoCloseable {
 
     private static final Duration[] FLUSH_BUCKETS = {
@@ -82,7 +83,7 @@ public final class NodeMetrics implements RequestMeters, ReplicationLinkMeters, 
 
     private final List<Runnable> scrapeTasks = new CopyOnWriteArrayList<>();
 
-    /// Meters of this process: its own, and the JVM's.
+    /// Creates the registry with the node's own metrics and those of the JVM.
     public NodeMetrics() {
         gauge(NodeMetric.CONNECTIONS, connections::get);
         gauge(NodeMetric.NODE_CONNECTIONS, nodeConnections::get);
@@ -108,12 +109,12 @@ public final class NodeMetrics implements RequestMeters, ReplicationLinkMeters, 
         gc.bindTo(registry);
     }
 
-    /// Where libraries put theirs.
+    /// Returns the registry, for libraries that register their own meters.
     public MeterRegistry registry() {
         return registry;
     }
 
-    /// Shows a value that someone else keeps.
+    /// Registers a gauge for a value that another component maintains.
     ///
     /// @param value read at each scrape, on the scraping thread; must not block
     public void gauge(NodeMetric metric, DoubleSupplier value) {
@@ -122,17 +123,19 @@ public final class NodeMetrics implements RequestMeters, ReplicationLinkMeters, 
                 .register(registry);
     }
 
-    /// Shows a number that only rises and that someone else counts.
+    /// Registers a counter for a monotonically increasing value that another component maintains.
     ///
     /// @param value read at each scrape, on the scraping thread; must not block
     public void count(NodeMetric metric, LongSupplier value) {
-        // The registry forgets an object that nobody else holds, and then shows its last number.
+        // Micrometer holds the state object weakly and freezes the value once it is collected, so
+        // pass the registry itself.
         FunctionCounter.builder(metric.meterName(), registry, _ -> (double) value.getAsLong())
                 .description(metric.description())
                 .register(registry);
     }
 
-    /// Registers a gauge whose series come and go. Its rows are replaced by [#beforeScrape].
+    /// Registers a gauge whose set of series changes. Its rows are replaced in a [#beforeScrape]
+    /// task.
     public MultiGauge multiGauge(NodeMetric metric) {
         return MultiGauge.builder(metric.meterName())
                 .description(metric.description())
@@ -161,18 +164,19 @@ public final class NodeMetrics implements RequestMeters, ReplicationLinkMeters, 
         return (long) connectionRejections.count();
     }
 
-    /// All meters in Prometheus' text format.
+    /// Returns all metrics in the Prometheus text format.
     public String scrape() {
         scrapeTasks.forEach(Runnable::run);
         return registry.scrape();
     }
 
-    /// All that clients have sent to be stored, in bytes.
+    /// Returns the total size of the produce requests received from clients, in bytes.
     public long producedBytes() {
         return (long) produceBytes.count();
     }
 
-    /// All that readers were given, in bytes.
+    /// Returns the total size of the record batches sent to consumers, including relayed ones, in
+    /// bytes.
     public long fetchedBytes() {
         return (long) (fetchBytes.count() + fetchForwarded.count());
     }
@@ -257,41 +261,39 @@ public final class NodeMetrics implements RequestMeters, ReplicationLinkMeters, 
         replicationBreaks.increment();
     }
 
-    /// A client connection opened or closed.
+    /// Adjusts the number of open client connections by `change`.
     ///
-    /// @return connections open now
+    /// @return the new number
     public int connections(int change) {
         return connections.addAndGet(change);
     }
 
-    /// A connection of another node opened or closed.
+    /// Adjusts the number of open connections from other nodes by `change`.
     ///
-    /// @return connections open now
+    /// @return the new number
     public int nodeConnections(int change) {
         return nodeConnections.addAndGet(change);
     }
 
-    /// A flush of one log ended.
-    ///
-    /// @param durationNs nanoseconds
+    /// Records the duration of one log flush.
     public void flushed(long durationNs) {
         flushes.record(durationNs, TimeUnit.NANOSECONDS);
     }
 
-    /// A connection was closed because there were too many.
+    /// Counts a connection that was closed because of the connection limit.
     public void connectionRejected() {
         connectionRejections.increment();
     }
 
-    /// A connection of one of Kafka's clients opened or closed.
+    /// Adjusts the number of open Kafka protocol connections by `change`.
     public void kafkaConnections(int change) {
         kafkaConnections.addAndGet(change);
     }
 
-    /// Requests of Kafka's clients begin.
+    /// Counts Kafka protocol requests.
     ///
-    /// @param name as the protocol's table has it, in capitals
-    /// @param count 0: none yet, but there will be
+    /// @param name the Kafka API name, in upper case
+    /// @param count the number of requests; 0 only registers the series
     public void kafkaRequests(String name, int count) {
         kafkaRequests
                 .computeIfAbsent(
@@ -304,9 +306,9 @@ public final class NodeMetrics implements RequestMeters, ReplicationLinkMeters, 
                 .increment(count);
     }
 
-    /// The node closes a connection of one of Kafka's clients.
+    /// Counts a Kafka protocol connection that the node closed.
     ///
-    /// @param cause as documented
+    /// @param cause `request`, `idle` or `internal_error`
     public void kafkaClosed(String cause) {
         var closed = kafkaClosed.get(cause);
         if (closed == null) {

@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.metrics;
 
-/// Counts what goes over the streams. Any thread; never blocks.
+/// Records the metrics of the replication streams between nodes. Thread-safe; never blocks.
 public interface ReplicationLinkMeters {
 
-    /// Counts nothing.
+    /// An instance that records nothing.
     ReplicationLinkMeters NONE = new ReplicationLinkMeters() {};
 
-    /// Pushed batches were handed to the network.
+    /// Counts the bytes of batches sent to a follower.
     default void pushed(long bytes) {}
 
-    /// Pushed batches came.
+    /// Counts the bytes of batches received from a leader.
     default void received(long bytes) {}
 
-    /// A stream was agreed on, or ended.
+    /// Adjusts the number of established streams.
     ///
     /// @param change 1 or -1
     default void links(int change) {}
 
-    /// A stream that had been agreed on ended.
+    /// Counts an established stream that ended.
     default void linkBroken() {}
 }

@@ -1,46 +1,47 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.metrics;
 
-/// Counts what clients ask and get. Any thread; never blocks.
+/// Records the metrics of client requests: produced and fetched data, errors and open streams.
+/// Thread-safe; never blocks.
 public interface RequestMeters {
 
-    /// Counts nothing.
+    /// An instance that records nothing.
     RequestMeters NONE = new RequestMeters() {};
 
-    /// A client's produce request came.
+    /// Counts a produce request from a client.
     ///
-    /// @param bytes size of the request message
+    /// @param bytes the size of the request message
     default void produceReceived(long bytes) {}
 
-    /// Records were stored here and acknowledged.
+    /// Counts records that were stored on this node and acknowledged.
     default void produced(long records) {}
 
-    /// Records were stored at another node, to which this one had passed them on.
+    /// Counts records that this node forwarded and another node stored.
     default void produceForwarded(long records) {}
 
-    /// A request had to wait for memory.
+    /// Counts a request that had to wait for memory.
     default void budgetWait() {}
 
-    /// Batches of this node went to a reader.
+    /// Counts a response with batches that were read on this node.
     ///
-    /// @param bytes size of the batches
+    /// @param bytes the size of the batches
     default void fetched(long bytes) {}
 
-    /// Damaged batches were left out, as the callers of `Consume` streams wanted it.
+    /// Counts corrupt batches that a `Consume` stream skipped at its client's request.
     default void skipped(long batches) {}
 
-    /// Batches of another node went to a reader through this one.
+    /// Counts batches that this node relayed from another node to a consumer.
     ///
-    /// @param bytes size of the batches
+    /// @param bytes the size of the batches
     default void fetchForwarded(long bytes) {}
 
-    /// A call or request was refused.
+    /// Counts a request that failed.
     ///
     /// @param api `produce`, `fetch`, `group`, `metadata` or `admin`
-    /// @param reason the documented reason
+    /// @param reason the name of the error reason
     default void rejected(String api, String reason) {}
 
-    /// A stream opened or closed.
+    /// Adjusts the number of open streams.
     ///
     /// @param api `produce`, `fetch`, `group` or `watch`
     /// @param change 1 or -1

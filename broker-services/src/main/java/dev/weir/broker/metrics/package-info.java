@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What the node counts, as Micrometer meters, and the endpoint that serves them.
+/// The node's metrics and the HTTP endpoint that serves them to Prometheus.
+/// [dev.weir.broker.metrics.NodeMetric] lists the metrics, and
+/// [dev.weir.broker.metrics.NodeMetrics] owns the registry.
 ///
-/// The only package of the module that knows Micrometer. Owns the meter registry; meters are never
-/// per partition, topic or client, so their number does not grow with use.
+/// This is the only package of the module that depends on Micrometer. No metric is per partition,
+/// topic or client, so the number of series does not grow with use.
 @NullMarked
 package dev.weir.broker.metrics;
 

@@ -24,25 +24,26 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 
-/// The one place where a refusal becomes a `google.rpc.Status`.
+/// Converts between [ApiError] and gRPC's `google.rpc.Status`. All API errors are converted here.
 public final class ApiErrorMapper {
 
-    /// `ErrorInfo.domain` of every error of ours.
+    /// The `ErrorInfo.domain` of every Weir error.
     public static final String DOMAIN = "weir";
 
-    /// The reason once more, as plain trailing metadata: generated stubs show it without the
-    /// message classes that `google.rpc.Status` needs.
+    /// The trailer that repeats the error reason, so that generated stubs can read it without the
+    /// message classes of `google.rpc.Status`.
     public static final Metadata.Key<String> REASON =
             Metadata.Key.of("weir-reason", Metadata.ASCII_STRING_MARSHALLER);
 
-    /// How long to wait before the same call, in milliseconds, where it may succeed later.
+    /// The trailer with the delay before a retry, in milliseconds. It is set only if a retry may
+    /// succeed.
     public static final Metadata.Key<String> RETRY_AFTER_MS =
             Metadata.Key.of("weir-retry-after-ms", Metadata.ASCII_STRING_MARSHALLER);
 
     private ApiErrorMapper() {}
 
-    /// The status of one refusal, with `ErrorInfo` and, where they fit, `RetryInfo`, `BadRequest`
-    /// and `QuotaFailure`.
+    /// Converts an error to a status with `ErrorInfo` and, where they apply, `RetryInfo`,
+    /// `BadRequest` or `QuotaFailure`.
     public static Status toStatus(ApiError error) {
         var status =
                 Status.newBuilder()
@@ -69,7 +70,7 @@ public final class ApiErrorMapper {
         return status.build();
     }
 
-    /// The same, to end a call with.
+    /// Converts an error to an exception that ends a call with its status and trailers.
     public static StatusRuntimeException toException(ApiError error) {
         var trailers = new Metadata();
         trailers.put(REASON, error.reason().name());
@@ -80,7 +81,7 @@ public final class ApiErrorMapper {
         return StatusProto.toStatusRuntimeException(toStatus(error), trailers);
     }
 
-    /// A refusal by another node, as it came over the wire.
+    /// Converts a status received from another node to an error.
     public static ApiError toError(Status status) {
         var reason = ErrorReason.INTERNAL_ERROR;
         Map<String, String> metadata = Map.of();
@@ -106,12 +107,14 @@ public final class ApiErrorMapper {
                 }
             }
         } catch (InvalidProtocolBufferException e) {
-            return ApiError.of(ErrorReason.INTERNAL_ERROR, "another node's answer cannot be read");
+            return ApiError.of(
+                    ErrorReason.INTERNAL_ERROR,
+                    "cannot parse the error details in another node's response");
         }
         return new ApiError(reason, status.getMessage(), metadata, violations, retryDelay);
     }
 
-    /// What a client within this node met, for the caller that it works for.
+    /// Converts the failure of this node's in-process client to an error for the original caller.
     public static ApiError toError(ClientException failure) {
         if (failure instanceof ClientException.CorruptBatch corrupt) {
             return PartitionErrors.ofGroup(corrupt);
@@ -125,7 +128,7 @@ public final class ApiErrorMapper {
         return error;
     }
 
-    /// A newer node may know reasons that this one does not.
+    /// Maps unknown reasons, which a newer node may send, to `INTERNAL_ERROR`.
     private static ErrorReason reason(String name) {
         return Arrays.stream(ErrorReason.values())
                 .filter(reason -> reason.name().equals(name))

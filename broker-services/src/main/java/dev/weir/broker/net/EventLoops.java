@@ -20,10 +20,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/// The threads that serve the process' connections, to clients and to nodes alike: a byte that
-/// comes on one connection and leaves on another then often stays on one thread.
+/// The Netty event loops that serve all of the process's connections, to clients and to other
+/// nodes. Because they are shared, data that arrives on one connection and leaves on another often
+/// stays on one thread.
 ///
-/// **Threading:** any thread; [#close] after every server and channel that uses them.
+/// Thread-safe. Call [#close] only after closing every server and channel that uses them.
 public final class EventLoops implements AutoCloseable {
 
     private static final boolean EPOLL = Epoll.isAvailable();
@@ -37,46 +38,49 @@ public final class EventLoops implements AutoCloseable {
         this.workers = workers;
     }
 
-    /// @param threads that serve connections, at least 1
+    /// Starts the event loops.
+    ///
+    /// @param threads the number of worker threads, at least 1
     public static EventLoops start(int threads) {
         var handlers = EPOLL ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
         return new EventLoops(
                 loops("weir-accept", 1, handlers), loops("weir-io", threads, handlers));
     }
 
-    /// Takes new connections, and serves the few whose work never waits for a disk.
+    /// Returns the loop that accepts connections. It also serves the few connections whose work
+    /// never waits for a disk.
     public EventLoopGroup acceptor() {
         return acceptor;
     }
 
-    /// Serves connections.
+    /// Returns the loops that serve connections.
     public EventLoopGroup workers() {
         return workers;
     }
 
-    /// The threads of [#workers], each of which serves connections of its own.
+    /// Returns the individual loops of [#workers].
     public List<EventExecutor> workerLoops() {
         var executors = new ArrayList<EventExecutor>();
         workers.forEach(executors::add);
         return List.copyOf(executors);
     }
 
-    /// What connections take their buffers from.
+    /// Returns the buffer allocator for connections.
     public ZeroCopyAllocator buffers() {
         return buffers;
     }
 
-    /// The sockets that listen.
+    /// Returns the channel class for listening sockets.
     public Class<? extends ServerChannel> serverChannelType() {
         return EPOLL ? EpollServerSocketChannel.class : NioServerSocketChannel.class;
     }
 
-    /// The sockets that connect.
+    /// Returns the channel class for outgoing connections.
     public Class<? extends Channel> channelType() {
         return EPOLL ? EpollSocketChannel.class : NioSocketChannel.class;
     }
 
-    /// Whether sockets have Linux' own options.
+    /// Returns whether the epoll transport, with its Linux-specific socket options, is in use.
     static boolean isEpoll() {
         return EPOLL;
     }
@@ -95,8 +99,7 @@ public final class EventLoops implements AutoCloseable {
         var loops =
                 new MultiThreadIoEventLoopGroup(
                         threads, new DefaultThreadFactory(name, true), handlers);
-        // A loop for which nothing is planned wakes once a second, for nothing: something always
-        // is.
+        // A loop with no scheduled task wakes up every second. A distant no-op task prevents that.
         for (var loop : loops) {
             var _ = loop.scheduleWithFixedDelay(() -> {}, 1, 1, TimeUnit.DAYS);
         }

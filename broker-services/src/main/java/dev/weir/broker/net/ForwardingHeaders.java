@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 import java.nio.charset.StandardCharsets;
 
-/// What a forwarded call carries beside the request: that it is forwarded, and for whom. Believed
-/// on the internal listener only.
+/// The gRPC headers that mark a call as forwarded and identify the original client. They are
+/// trusted only on the internal listener.
 public final class ForwardingHeaders {
 
     private static final Metadata.Key<String> FORWARDED =
@@ -29,7 +29,7 @@ public final class ForwardingHeaders {
 
     private ForwardingHeaders() {}
 
-    /// Marks calls as forwarded for a principal.
+    /// Returns an interceptor that marks calls as forwarded on behalf of `principal`.
     public static ClientInterceptor interceptor(Principal principal) {
         var headers = new Metadata();
         headers.put(FORWARDED, "1");
@@ -37,10 +37,11 @@ public final class ForwardingHeaders {
         return MetadataUtils.newAttachHeadersInterceptor(headers);
     }
 
-    /// Marks calls that another door of this node makes for its caller.
+    /// Returns an interceptor for calls that another protocol adapter on this node makes on behalf
+    /// of its client.
     ///
-    /// @param protocol its name
-    /// @param host where the caller is: an address, not a name
+    /// @param protocol the name of the adapter's protocol
+    /// @param host the client's IP address, not a host name
     public static ClientInterceptor interceptor(Principal principal, String protocol, String host) {
         var headers = new Metadata();
         headers.put(FORWARDED, "1");
@@ -50,17 +51,18 @@ public final class ForwardingHeaders {
         return MetadataUtils.newAttachHeadersInterceptor(headers);
     }
 
-    /// The door that a call within this node came by; `null` if it does not say.
+    /// Returns the protocol through which an in-process call arrived, or null if the header is
+    /// absent.
     public static @Nullable String protocol(Metadata headers) {
         return headers.get(PROTOCOL);
     }
 
-    /// Where the caller of that door is; `null` if it does not say.
+    /// Returns the address of the original client, or null if the header is absent.
     public static @Nullable String host(Metadata headers) {
         return headers.get(HOST);
     }
 
-    /// For whom a call is forwarded; `null` if it is not.
+    /// Returns the principal on whose behalf a call was forwarded, or null if it was not forwarded.
     public static @Nullable Principal principal(Metadata headers) {
         var name = headers.get(PRINCIPAL);
         return headers.containsKey(FORWARDED) && name != null

@@ -19,21 +19,21 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntFunction;
 
-/// Connections to the internal listeners of other nodes, one for each node and purpose, made when
-/// they are first needed.
+/// Caches the gRPC channels to the internal listeners of other nodes, one per node and purpose,
+/// each created on first use.
 ///
-/// A closed port fails a call at once. A host that is gone is noticed in one to two seconds: what
-/// was sent and is not confirmed ends the connection after [#TCP_TIMEOUT_MS], and a silent
-/// connection is asked every second. A lookup never gives a channel that waits to connect again: it
-/// makes a new one, so callers pace their own retries.
+/// A closed port fails a call immediately. A dead host is detected in one to two seconds:
+/// unacknowledged data closes the connection after [#TCP_TIMEOUT_MS], and an idle connection is
+/// probed every second. A lookup replaces a channel that is in reconnect backoff with a new one, so
+/// callers must pace their own retries.
 ///
-/// **Threading:** any thread. [#close] refuses later lookups.
+/// Thread-safe.
 public final class NodeChannels implements AutoCloseable {
 
-    /// Largest message between nodes: the largest batch, and what surrounds it.
+    /// The maximum size of a message between nodes: the largest batch plus its envelope.
     public static final int MAX_MESSAGE_BYTES = 33 * 1024 * 1024;
 
-    /// How long a sent byte may stay unconfirmed, and how long connecting may take, in ms.
+    /// The timeout for connecting and for unacknowledged TCP data, in milliseconds.
     public static final int TCP_TIMEOUT_MS = 1_000;
 
     private static final int FLOW_WINDOW_BYTES = 1024 * 1024;
@@ -44,14 +44,15 @@ public final class NodeChannels implements AutoCloseable {
     private final Map<Key, CachedChannel> channels = new HashMap<>();
     private boolean closed;
 
-    /// What a connection is for. Each has its own, so that none waits behind another's bytes.
+    /// The traffic on a connection. Each purpose has its own connection, to avoid head-of-line
+    /// blocking.
     public enum Purpose {
         /// Calls to the controller.
         CONTROL,
-        /// Heartbeats: they go on while a disk holds up the threads of all other connections, and
-        /// say so.
+        /// Heartbeats, which must continue and report the stall when a disk blocks the threads of
+        /// all other connections.
         HEARTBEAT,
-        /// Calls of clients that came to the wrong node.
+        /// Client requests that are forwarded to another node.
         FORWARD
     }
 
@@ -59,16 +60,16 @@ public final class NodeChannels implements AutoCloseable {
 
     private record CachedChannel(Endpoint address, ManagedChannel channel) {}
 
-    /// @param loops serve the connections; closed by their owner, later
-    /// @param addresses the internal endpoint of a node, asked at each lookup; empty for a node
-    ///   that the image does not know
+    /// @param loops the event loops for the connections; their owner closes them after this object
+    /// @param addresses returns a node's internal endpoint, or empty if the node is not in the
+    ///   metadata; called for each lookup
     public NodeChannels(EventLoops loops, IntFunction<Optional<Endpoint>> addresses) {
         this.loops = loops;
         this.addresses = addresses;
     }
 
-    /// The channel to a node's internal listener. Look it up for each call: another address in the
-    /// image, or a failed connection, makes another channel. Not to be shut down by callers.
+    /// Returns the channel to a node's internal listener. Look it up for each call, because an
+    /// address change or a failed connection replaces it. Callers must not shut it down.
     ///
     /// @return empty for an unknown node, and after [#close]
     public Optional<ManagedChannel> internal(int nodeId, Purpose purpose) {
@@ -77,12 +78,12 @@ public final class NodeChannels implements AutoCloseable {
                 .flatMap(endpoint -> channel(new Key(nodeId, purpose), endpoint));
     }
 
-    /// A new channel to an address, for its caller alone, who shuts it down.
+    /// Opens an uncached channel to `address`. The caller must shut it down.
     public ManagedChannel open(Endpoint address) {
         return builder(address).build();
     }
 
-    /// The address of a node now; empty for an unknown one.
+    /// Returns a node's current internal address, or empty if the node is unknown.
     public Optional<Endpoint> address(int nodeId) {
         return addresses.apply(nodeId);
     }
@@ -106,7 +107,7 @@ public final class NodeChannels implements AutoCloseable {
                 return Optional.of(cached.channel);
             }
             if (cached != null) {
-                // Calls that a leaving peer still answers may finish.
+                // Shut down gracefully, so that in-flight calls can still finish.
                 cached.channel.shutdown();
             }
             var channel = builder(address).eventLoopGroup(loops(key.purpose)).build();
@@ -123,7 +124,7 @@ public final class NodeChannels implements AutoCloseable {
         return channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE;
     }
 
-    /// `directExecutor`: callbacks run on the event loops and must not block.
+    /// Uses `directExecutor`, so callbacks run on the event loops and must not block.
     private NettyChannelBuilder builder(Endpoint address) {
         var builder =
                 new NodeAddress(address.host(), address.port())
@@ -145,7 +146,8 @@ public final class NodeChannels implements AutoCloseable {
                         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, TCP_TIMEOUT_MS)
                         .withOption(ChannelOption.TCP_NODELAY, true);
         if (EventLoops.isEpoll()) {
-            // gRPC's own keepalive is never below 10 s on this side.
+            // Use TCP keepalive, because the interval of gRPC's client keepalive cannot be below 10
+            // s.
             builder.withOption(EpollChannelOption.TCP_USER_TIMEOUT, TCP_TIMEOUT_MS)
                     .withOption(ChannelOption.SO_KEEPALIVE, true)
                     .withOption(EpollChannelOption.TCP_KEEPIDLE, 1)

@@ -5,21 +5,21 @@ import io.grpc.Channel;
 
 import java.util.Optional;
 
-/// Connections to other nodes for the calls of clients that came to this one.
+/// Provides the gRPC channels over which this node forwards client requests to other nodes.
 ///
-/// **Threading:** any thread; never blocks.
+/// Thread-safe; never blocks.
 @FunctionalInterface
 public interface PeerChannels {
 
-    /// A node that knows no other.
+    /// An instance with no channels.
     PeerChannels NONE = _ -> Optional.empty();
 
-    /// The connection to a node's internal listener; empty for a node that the image does not know.
-    /// Asked for each call.
+    /// Returns the channel to a node's internal listener, or empty if the node is not in the
+    /// metadata. Look it up for each call.
     Optional<Channel> channelTo(int nodeId);
 
-    /// Whether a connection to a node that this one follows has just broken, and does not come
-    /// back.
+    /// Returns whether the connection to a node that this node replicates from has just broken and
+    /// has not been restored.
     default boolean isDisconnected(int nodeId) {
         return false;
     }

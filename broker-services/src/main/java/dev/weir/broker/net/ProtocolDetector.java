@@ -20,28 +20,31 @@ import org.jspecify.annotations.Nullable;
 import java.util.List;
 import java.util.function.Supplier;
 
-/// Two protocols at one port, told apart by what a client says first.
+/// Lets gRPC and another protocol, in practice Kafka's, share one port by inspecting the first four
+/// bytes of each connection.
 ///
-/// Until then nothing of HTTP/2 is in the pipeline, because it speaks unasked. Reaches into gRPC's
-/// netty internals: try it again at each new version.
+/// The HTTP/2 handlers are added only after detection, because an HTTP/2 server sends data without
+/// waiting for the client. This class uses gRPC's Netty internals, so retest it with each gRPC
+/// upgrade.
 public final class ProtocolDetector {
 
-    /// The connection of a gRPC call, in the call's attributes.
+    /// The call attribute that holds the Netty channel of a gRPC call.
     public static final Attributes.Key<Channel> CHANNEL = Attributes.Key.create("weir-channel");
 
     private ProtocolDetector() {}
 
-    /// The other protocol.
+    /// The protocol that shares the port with gRPC.
     public interface AlternateProtocol {
 
-        /// Whether a connection whose first four bytes are these is the other protocol's.
+        /// Returns whether a connection that starts with these four bytes uses this protocol.
         boolean matches(int firstBytes);
 
-        /// The handler of such a connection; it gets all its bytes, the first ones too.
+        /// Returns the handler for such a connection. It receives all bytes, including the first
+        /// four.
         ChannelHandler handler(Channel connection);
     }
 
-    /// The same credentials, for a server whose port also speaks another protocol.
+    /// Wraps `credentials` so that the server's port also accepts `alternate`.
     public static ServerCredentials shared(
             ServerCredentials credentials, AlternateProtocol alternate) {
         var http2 = InternalNettyServerCredentials.toNegotiator(credentials);
@@ -75,7 +78,8 @@ public final class ProtocolDetector {
         private final Supplier<ChannelHandler> http2;
         private final AlternateProtocol alternate;
 
-        /// With it gRPC begins to negotiate: kept until it is known that this is HTTP/2.
+        /// The event that starts gRPC's negotiation, held until the connection is known to be
+        /// HTTP/2.
         private @Nullable ProtocolNegotiationEvent negotiationEvent;
 
         DetectingHandler(Supplier<ChannelHandler> http2, AlternateProtocol alternate) {
@@ -115,7 +119,7 @@ public final class ProtocolDetector {
                     ctx.fireUserEventTriggered(negotiationEvent);
                 }
             }
-            // Hands on what has come.
+            // Removing the decoder passes the buffered bytes to the next handler.
             pipeline.remove(this);
         }
     }

@@ -14,7 +14,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
-/// Records as readers get them that want no batches. Stateless.
+/// Converts records to protobuf messages, for clients that read individual records instead of raw
+/// batches. Stateless.
 public final class RecordProtos {
 
     private static final byte[] ENVELOPE_START = "{\"schema\":".getBytes(StandardCharsets.UTF_8);
@@ -23,7 +24,7 @@ public final class RecordProtos {
 
     private RecordProtos() {}
 
-    /// About what a record takes in an answer, never less.
+    /// Returns an upper estimate of a record's size in a response, in bytes.
     public static long sizeOf(Record record) {
         var key = record.key();
         var value = record.value();
@@ -31,7 +32,7 @@ public final class RecordProtos {
         size += value == null ? 0 : value.remaining();
         for (var header : record.headers()) {
             var headerValue = header.value();
-            // Four bytes a character is the most that UTF-8 takes.
+            // UTF-8 takes at most four bytes per character.
             size +=
                     header.key().length() * 4L
                             + (headerValue == null ? 0 : headerValue.remaining());
@@ -40,12 +41,13 @@ public final class RecordProtos {
         return size + 40 + 8L * record.headers().size();
     }
 
-    /// The whole record.
+    /// Converts a complete record.
     public static StoredRecord of(Record record) {
         return toBuilder(record, Integer.MAX_VALUE).build();
     }
 
-    /// The record with its key and value cut where they are longer, and how long they are.
+    /// Converts a record with its key and value each truncated to `maxBytes`, and includes their
+    /// original sizes.
     ///
     /// @param maxBytes at least 0
     public static FoundRecord preview(Record record, int maxBytes) {
@@ -61,7 +63,7 @@ public final class RecordProtos {
     }
 
     /// Returns the beginning of the payload, if `bytes` is a Kafka Connect JSON envelope that is
-    /// longer than `bytesMax`.
+    /// longer than `maxBytes`.
     private static Optional<ByteString> envelopePayload(@Nullable ByteBuffer bytes, int maxBytes) {
         if (bytes == null
                 || bytes.remaining() <= maxBytes

@@ -5,13 +5,13 @@ import dev.weir.broker.error.ErrorReason;
 
 import io.grpc.Status;
 
-/// The gRPC code of each reason. A reason never changes its code once released: a caller that does
-/// not know the reason goes by the code.
+/// Maps each API error reason to its gRPC status code. A released mapping never changes, because
+/// clients that do not know a reason rely on the code.
 public final class StatusCodes {
 
     private StatusCodes() {}
 
-    /// The code that this reason always comes with.
+    /// Returns the status code for `reason`.
     public static Status.Code of(ErrorReason reason) {
         return switch (reason) {
             case INVALID_REQUEST,

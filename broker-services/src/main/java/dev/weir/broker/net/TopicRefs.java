@@ -11,14 +11,16 @@ import dev.weir.broker.security.TopicKey;
 import java.nio.ByteBuffer;
 import java.util.UUID;
 
-/// Topics by name and by id, as they are written on the wire.
+/// Converts topic references (a name or a 16-byte id) between their protobuf and internal forms.
 public final class TopicRefs {
 
     private static final int ID_BYTES = 16;
 
     private TopicRefs() {}
 
-    /// @throws ApiException `INVALID_REQUEST` if it names nothing
+    /// Converts a protobuf topic reference.
+    ///
+    /// @throws ApiException `INVALID_REQUEST` if it has neither a name nor a valid id
     public static TopicKey key(TopicRef ref) {
         return switch (ref.getRefCase()) {
             case NAME -> new TopicKey.ByName(ref.getName());
@@ -28,12 +30,14 @@ public final class TopicRefs {
         };
     }
 
-    /// Names a topic to another node.
+    /// Returns a reference by id, for a request to another node.
     public static TopicRef ref(UUID id) {
         return TopicRef.newBuilder().setId(bytes(id)).build();
     }
 
-    /// @throws ApiException `INVALID_REQUEST` if it is not 16 bytes
+    /// Decodes a topic id.
+    ///
+    /// @throws ApiException `INVALID_REQUEST` if it is not 16 bytes long
     public static UUID id(ByteString bytes) {
         if (bytes.size() != ID_BYTES) {
             throw new ApiException(
@@ -43,7 +47,7 @@ public final class TopicRefs {
         return new UUID(buffer.getLong(), buffer.getLong());
     }
 
-    /// Most significant byte first.
+    /// Encodes a topic id as 16 big-endian bytes.
     public static ByteString bytes(UUID id) {
         var buffer = ByteBuffer.allocate(ID_BYTES);
         buffer.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());

@@ -9,14 +9,15 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 
-/// Batches out of a message that nobody else reads any more, without a copy: as the buffer that a
-/// leader stamps offset and epoch into, or whose array goes on to the next node as it is.
+/// Exposes the bytes of a protobuf `ByteString` as a writable buffer, without a copy where
+/// possible. A leader can then write offsets and the leader epoch into a received batch in place,
+/// or the node can forward its array unchanged.
 public final class WritableBytes {
 
     private WritableBytes() {}
 
-    /// The bytes, writable, big-endian, from index 0 to the limit. The message must not be used
-    /// afterwards.
+    /// Returns the bytes as a writable big-endian buffer, from index 0 to its limit. The message
+    /// that holds `bytes` must not be used afterwards.
     public static ByteBuffer of(ByteString bytes) {
         var output = new CapturingOutput(bytes.size());
         try {
@@ -37,7 +38,7 @@ public final class WritableBytes {
         }
 
         ByteBuffer buffer() {
-            // Arrays in pieces were gathered; a single one was taken as it is.
+            // Flip only if pieces were copied together; a single array was wrapped directly.
             return buffer.position() == 0 ? buffer : buffer.flip();
         }
 

@@ -14,16 +14,17 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 
-/// The network buffers of the process. Memory of others can go out as it is: [#lend].
+/// The process's Netty buffer allocator, which also lets gRPC send existing direct memory without
+/// copying it ([#lend]).
 ///
-/// gRPC copies what a message writes into buffers that it takes from the connection's allocator. So
-/// the writer leaves a loan here and asks gRPC to take a buffer: it gets the lent memory, full
-/// already.
+/// gRPC normally copies a message into buffers from the connection's allocator. To avoid that, the
+/// writer registers its memory here as a thread-local loan and triggers an allocation. gRPC then
+/// receives the lent memory as a buffer that is already full.
 ///
-/// **Threading:** any thread.
+/// Thread-safe.
 public final class ZeroCopyAllocator extends PooledByteBufAllocator {
 
-    /// Chunks of 2 MiB, as gRPC's own allocator has them.
+    /// Gives chunks of 2 MiB, like gRPC's own allocator.
     private static final int MAX_ORDER = 8;
 
     private static final byte[] EMPTY = {};
@@ -41,15 +42,15 @@ public final class ZeroCopyAllocator extends PooledByteBufAllocator {
                 defaultUseCacheForAllThreads());
     }
 
-    /// Writes a message without copying its body. To be called by a message that gRPC drains and
-    /// whose length it does not know before, before anything else is written.
+    /// Writes a message without copying its body. It must be the first write while gRPC drains a
+    /// message of unknown length.
     ///
-    /// @param target what gRPC gave to write to
-    /// @param prefix what comes before the body; copied
-    /// @param body direct memory that does not change until `onSent`
-    /// @param onSent run once, on any thread, when the kernel has the bytes or the connection is
-    ///   over; never if this returns `false` or throws
-    /// @return `false` if nothing was written: the target takes copies only
+    /// @param target the stream that gRPC supplied for draining
+    /// @param prefix the bytes before the body, which are copied
+    /// @param body direct memory that must not change until `onSent` runs
+    /// @param onSent run once, on any thread, when the kernel has the bytes or the connection has
+    ///   closed; never run if this method returns `false` or throws
+    /// @return `false` if nothing was written because the target supports only copying
     public static boolean lend(
             OutputStream target, ByteBuffer prefix, ByteBuffer body, Runnable onSent)
             throws IOException {
@@ -85,7 +86,7 @@ public final class ZeroCopyAllocator extends PooledByteBufAllocator {
         }
 
         ByteBuf take(ByteBufAllocator allocator) {
-            // First: it asks the same allocator.
+            // Set this first, because the next line allocates from the same allocator.
             isTaken = true;
             var first = allocator.directBuffer(prefix.remaining(), prefix.remaining());
             first.writeBytes(prefix);
@@ -93,7 +94,8 @@ public final class ZeroCopyAllocator extends PooledByteBufAllocator {
         }
     }
 
-    /// Netty may add what follows to it: more parts than it allows would be copied into one.
+    /// Has no limit on components, because Netty may append more and would copy them all into one
+    /// buffer at the limit.
     private static final class LentBuffer extends CompositeByteBuf {
 
         private final Runnable onSent;

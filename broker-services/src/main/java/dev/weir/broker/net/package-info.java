@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// How nodes reach one another: the network threads of the process, and the connections to other
-/// nodes.
+/// The node's networking layer: the Netty event loops and buffers, connections to other nodes,
+/// protocol detection on the client port, and conversions to and from gRPC messages.
 ///
-/// Owns every outgoing connection. Knows addresses, not what is said over them: it must not see
-/// partitions, services or the metadata quorum's log.
+/// [dev.weir.broker.net.NodeChannels] owns the outgoing connections. This package deals with
+/// addresses and wire formats, and must not depend on partitions, services or the metadata quorum's
+/// log.
 @NullMarked
 package dev.weir.broker.net;
 

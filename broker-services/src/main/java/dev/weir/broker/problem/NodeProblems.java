@@ -12,8 +12,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/// The current problems of one node. They are sent with the node's report to whichever node
-/// evaluates the cluster's health, and each becomes a finding there.
+/// A registry of the problems that this node's components have detected. They are sent with the
+/// node's status report to the node that evaluates the cluster's health, where each becomes a
+/// finding.
 ///
 /// A component either raises and clears a problem when its state changes, or adds a source that is
 /// polled. At most one raised problem per code is kept, which bounds the registry. Nothing is

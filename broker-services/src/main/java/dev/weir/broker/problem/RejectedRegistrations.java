@@ -11,16 +11,16 @@ import dev.weir.metadata.image.ClusterImage;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/// Turns a rejected registration into a problem of the controller's node. The rejected process has
-/// exited, so nothing else would show it in the cluster's health.
+/// Reports a rejected broker registration as a health problem of the controller's node. The
+/// rejected process has exited, so nothing else would show it in the cluster's health.
 public final class RejectedRegistrations {
 
     static final long REPORTED_MINUTES = 10;
 
     private RejectedRegistrations() {}
 
-    /// Returns a problem for 10 minutes after the rejection. One about an address ends earlier,
-    /// when the rejected node serves.
+    /// Returns a problem for 10 minutes after the rejection. A problem about a duplicate address
+    /// ends earlier, once the rejected node is unfenced.
     ///
     /// @param nowNs as given by `System.nanoTime`
     public static Optional<NodeProblem> problem(
@@ -42,7 +42,7 @@ public final class RejectedRegistrations {
                         "the controller rejected a registration: "
                                 + rejection.rejection().message(),
                         "The running node is unaffected. See 'A node is refused as a duplicate' in"
-                                + " docs/runbook.md. This finding ends "
+                                + " docs/guides/runbook.md. This finding ends "
                                 + REPORTED_MINUTES
                                 + " minutes after the last attempt."));
     }

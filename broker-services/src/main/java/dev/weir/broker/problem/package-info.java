@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The registry in which the components of a node report problems to the health evaluation.
+/// Collects the problems that a node's components detect, so that the cluster health evaluation can
+/// report them. [dev.weir.broker.problem.NodeProblems] is the registry.
 @NullMarked
 package dev.weir.broker.problem;
 

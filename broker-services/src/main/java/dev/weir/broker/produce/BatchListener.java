@@ -6,15 +6,16 @@ import dev.weir.replica.core.ProduceReceipt;
 
 import java.util.List;
 
-/// Hears of one batch.
+/// Receives the outcome of one produced record batch.
 ///
-/// **Threading:** any thread. Must not block.
+/// May be called on any thread and must not block.
 public interface BatchListener {
 
-    /// The bytes are not needed any more. Called at most once; the answer says it as well.
+    /// Called at most once, when the batch's buffer is no longer needed. The final outcome implies
+    /// this too.
     default void onBytesReleased() {}
 
-    /// It is stored, here or on another node.
+    /// Called when the batch has been stored, on this node or another.
     void onStored(ProduceReceipt receipt);
 
     /// Reports which records caused the rejection that [#onRejected] reports next. Not called for a
@@ -24,6 +25,7 @@ public interface BatchListener {
     /// @param reason what is wrong with each of them, in Kafka's words
     default void onRecordsRejected(List<Integer> indexes, String reason) {}
 
-    /// It was refused; what the error does not say otherwise was not stored.
+    /// Called when the batch has failed. It was not stored, unless the error says that it may have
+    /// been.
     void onRejected(ApiError error);
 }

@@ -7,9 +7,10 @@ import dev.weir.common.TopicIdPartition;
 import java.util.HashMap;
 import java.util.Map;
 
-/// The [BatchRoute] of each partition to which one sender has batches on their way.
+/// Tracks, for one produce session, whether each partition's in-flight batches go to the local
+/// replica or are forwarded. It holds a [BatchRoute] for each partition that has batches in flight.
 ///
-/// **Threading:** any thread.
+/// Thread-safe.
 final class BatchRouteTable {
 
     private final Map<TopicIdPartition, BatchRoute> byPartition = new HashMap<>();

@@ -16,9 +16,10 @@ import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.util.OptionalInt;
 
-/// What is sent and answered of one forwarded batch.
+/// The data, options and result listener of a produce batch that is being forwarded to its
+/// partition's leader.
 ///
-/// **Threading:** what changes belongs to the turns of its [ProduceForwarder].
+/// Its mutable state is accessed only in the serial executor of its [ProduceForwarder].
 final class ForwardedRequest {
 
     final String topic;
@@ -30,8 +31,8 @@ final class ForwardedRequest {
     final BatchListener listener;
     @Nullable ApiError lastRejection;
 
-    /// @param topic its name, for messages
-    /// @param batch whole, from index 0 to the limit
+    /// @param topic the topic name, for error messages
+    /// @param batch the whole batch, from index 0 to the limit
     ForwardedRequest(
             String topic,
             int partition,
@@ -47,7 +48,7 @@ final class ForwardedRequest {
         this.listener = listener;
     }
 
-    /// Of a batch with a sequence; -1 without one.
+    /// Returns the batch's producer id, or -1 if the batch is not idempotent.
     long producerId() {
         if (batch.limit() < RecordBatchFormat.HEADER_BYTES) {
             return -1;
@@ -75,7 +76,7 @@ final class ForwardedRequest {
                                     + topic
                                     + "-"
                                     + partition
-                                    + " but its answer did not come; they may or may not be"
+                                    + " but no response was received; they may or may not be"
                                     + " stored");
         };
     }

@@ -8,27 +8,28 @@ import dev.weir.common.TopicIdPartition;
 
 import java.util.Optional;
 
-/// What forwarding stands on: who leads a partition, the way to that node, and time.
+/// Provides the environment that produce forwarding needs: partition leader lookup, streams to
+/// other nodes, a clock and timers.
 ///
-/// **Threading:** any thread.
+/// Thread-safe.
 public interface LeaderLocator {
 
-    /// This node.
+    /// Returns this node's id.
     int nodeId();
 
-    /// By this node's newest image.
+    /// Returns a partition's leader according to this node's latest metadata image.
     Leadership leaderOf(TopicIdPartition partition);
 
-    /// Opens a stream to a node for one sender.
+    /// Opens a produce stream to a node for one produce session.
     ///
-    /// @param caller for whom it is; its deadline is the stream's
-    /// @return nothing if it is not known how to reach the node
+    /// @param caller the client on whose behalf it is opened; its deadline applies to the stream
+    /// @return empty if the node's address is unknown
     Optional<UpstreamProduceStream> open(
             int nodeId, RequestContext caller, UpstreamProduceStream.Listener events);
 
-    /// Monotonic time.
+    /// Returns the monotonic time in milliseconds.
     long nowMs();
 
-    /// Runs a task once, later.
+    /// Runs `task` once after `delayMs`.
     void schedule(long delayMs, Runnable task);
 }

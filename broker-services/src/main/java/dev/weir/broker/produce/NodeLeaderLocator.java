@@ -10,7 +10,8 @@ import dev.weir.mailbox.StreamTimer;
 
 import java.util.Optional;
 
-/// The leaders that a node knows, and its connections to them.
+/// The production [LeaderLocator], which finds partition leaders in this node's metadata and opens
+/// produce streams to them over its internal connections.
 public record NodeLeaderLocator(ForwardingResources forwarding) implements LeaderLocator {
 
     @Override

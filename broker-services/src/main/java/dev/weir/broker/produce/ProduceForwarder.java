@@ -32,12 +32,14 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.function.Supplier;
 
-/// Carries the batches of one sender that this node does not lead: [ForwardingStateMachine]
-/// decides, this has the streams (one a leader), the timers and the bytes. What waits holds its
-/// bytes in the node's budget, and at most the sender's credit is here.
+/// Forwards one produce session's batches to the leaders of partitions that this node does not
+/// lead.
 ///
-/// **Threading:** all state is touched in [SerialExecutor] only; whoever brings an event may run
-/// it.
+/// [ForwardingStateMachine] makes the decisions. This class owns the streams (one per leader), the
+/// timers and the buffers. Waiting batches stay charged to the node's memory budget and are bounded
+/// by the producer's credit.
+///
+/// Thread-safe: events run in a [SerialExecutor], possibly on the thread that submits them.
 final class ProduceForwarder implements UpstreamProduceStream.Listener {
 
     private static final Logger LOG = LoggerFactory.getLogger(ProduceForwarder.class);
@@ -78,24 +80,25 @@ final class ProduceForwarder implements UpstreamProduceStream.Listener {
         }
     }
 
-    /// A batch is to go to the replica here, under a leader epoch that it names.
+    /// Tries to route a batch to the local replica in leader epoch `epoch`.
     ///
-    /// @return whether it may; otherwise it would pass others and is to be forwarded
+    /// @return false if the batch could overtake earlier ones and must be forwarded instead
     boolean tryLocal(TopicIdPartition partition, int epoch) {
         return routes.tryLocal(partition, epoch);
     }
 
-    /// A batch at the replica here was appended or answered, or is forwarded after all.
+    /// Records that a batch routed to the local replica was appended, failed, or is being forwarded
+    /// instead.
     void onLocalEnded(TopicIdPartition partition) {
         if (routes.onLocalEnded(partition)) {
             onReady();
         }
     }
 
-    /// Brings a batch to the partition's leader, behind those that were forwarded before.
+    /// Queues a batch for the partition's leader, behind the batches forwarded earlier.
     ///
-    /// @param isReturned the replica here did not take it: it goes behind others that came back,
-    ///   and before those that never were there
+    /// @param isReturned whether the local replica rejected it; it is then queued behind other
+    ///   returned batches but ahead of all the rest
     void forward(TopicIdPartition partition, ForwardedRequest request, boolean isReturned) {
         routes.onForwardStarted(partition);
         var options =
@@ -104,12 +107,12 @@ final class ProduceForwarder implements UpstreamProduceStream.Listener {
         execute(() -> stateMachine.onBatch(batch, context));
     }
 
-    /// The node stops: what waits for a leader is refused.
+    /// Rejects the batches that are waiting for a leader, because the node is shutting down.
     void stop() {
         execute(() -> stateMachine.onStop(context));
     }
 
-    /// The sender is gone or has all its answers.
+    /// Closes the upstream streams once the producer has disconnected or received all responses.
     void close() {
         execute(
                 () -> {
@@ -161,7 +164,8 @@ final class ProduceForwarder implements UpstreamProduceStream.Listener {
     public void onEnded(UpstreamProduceStream upstream, Throwable cause) {
         execute(
                 () -> {
-                    LOG.debug("forwarding to node {} ended", upstream.nodeId(), cause);
+                    LOG.debug(
+                            "Produce forwarding stream to node {} ended", upstream.nodeId(), cause);
                     return upstreams.remove(upstream.nodeId(), upstream)
                             ? stateMachine.onStreamEnded(upstream.nodeId(), context)
                             : List.of();
@@ -211,7 +215,7 @@ final class ProduceForwarder implements UpstreamProduceStream.Listener {
         batch.request().listener.onBytesReleased();
     }
 
-    /// This node leads by now.
+    /// Appends a queued batch locally, because this node has become the leader.
     private List<ForwardEffect<TopicIdPartition, ForwardedRequest>> sendToLocalReplica(
             ForwardEffect.Send<TopicIdPartition, ForwardedRequest> send) {
         var replica = partitions.find(send.batch().partition()).orElse(null);
@@ -252,14 +256,14 @@ final class ProduceForwarder implements UpstreamProduceStream.Listener {
                 : stateMachine.onHeld(send);
     }
 
-    /// What fails in the middle may have left: it counts as sent, and the end of the stream, or its
-    /// deadline, decides about it.
+    /// A send that fails midway may have reached the leader, so it counts as sent. The end of the
+    /// stream or the batch's deadline then resolves it.
     private static boolean trySend(
             UpstreamProduceStream upstream, UpstreamProduceStream.Request request) {
         try {
             return upstream.trySend(request);
         } catch (RuntimeException e) {
-            LOG.warn("forwarding a batch to node {} failed", upstream.nodeId(), e);
+            LOG.warn("Failed to forward a produce batch to node {}", upstream.nodeId(), e);
             return true;
         }
     }
@@ -274,12 +278,12 @@ final class ProduceForwarder implements UpstreamProduceStream.Listener {
             opened.ifPresent(upstream -> upstreams.put(nodeId, upstream));
             return opened.orElse(null);
         } catch (RuntimeException e) {
-            LOG.warn("no stream to node {} could be opened", nodeId, e);
+            LOG.warn("Failed to open a produce forwarding stream to node {}", nodeId, e);
             return null;
         }
     }
 
-    /// Hears of an attempt at the replica here.
+    /// Reports the outcome of a local append to the state machine.
     private final class LocalProduceListener implements ProduceListener {
 
         private final long requestId;

@@ -8,9 +8,8 @@ import dev.weir.metadata.image.TopicImage;
 
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Makes a [ProduceSession] for each connection or call that produces.
-///
-/// **Threading:** any thread.
+/// The protocol-independent entry point for producing records. It creates a [ProduceSession] for
+/// each producer connection or call. Thread-safe.
 public final class ProduceService {
 
     private final PartitionRouter router;
@@ -19,16 +18,16 @@ public final class ProduceService {
     private final AtomicInteger keylessCounter = new AtomicInteger();
 
     /// @param router finds partitions on this node
-    /// @param locator finds and reaches those on others
+    /// @param locator finds and connects to leaders on other nodes
     public ProduceService(PartitionRouter router, LeaderLocator locator, RequestMeters meters) {
         this.router = router;
         this.locator = locator;
         this.meters = meters;
     }
 
-    /// A client may send what any node leads. What another node brings for its client and is not
-    /// led here is refused: two nodes that think of one another as the leader must not send a batch
-    /// to and fro.
+    /// Opens a session that forwards batches to their leaders. A request that was itself forwarded
+    /// is never forwarded again, so two nodes that each consider the other the leader cannot bounce
+    /// a batch between them.
     public ProduceSession openSession(RequestContext caller) {
         var forwarder =
                 caller.isForwarded()
@@ -37,14 +36,14 @@ public final class ProduceService {
         return new ProduceSession(router, meters, caller, forwarder);
     }
 
-    /// For a client that goes to the leaders itself: what is not led here is refused, and it hears
-    /// who leads.
+    /// Opens a session for a client that routes to the leaders itself. A batch for a partition that
+    /// this node does not lead is rejected with an error that names the leader.
     public ProduceSession openLeaderOnlySession(RequestContext caller) {
         return new ProduceSession(router, meters, caller, null);
     }
 
-    /// Where all records without a key of one request go: a partition that this node leads, another
-    /// one for the next request.
+    /// Chooses the partition for all keyless records of one request. It rotates between requests
+    /// and prefers partitions that this node leads.
     public int keylessPartition(TopicImage topic) {
         int count = topic.partitions().size();
         int first = Math.floorMod(keylessCounter.getAndIncrement(), count);

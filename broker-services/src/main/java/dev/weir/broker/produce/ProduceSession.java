@@ -24,10 +24,11 @@ import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.util.OptionalInt;
 
-/// One producer's connection, or one call: takes batches for any partition, led here or on another
-/// node. Those for one partition are stored in the order in which they came.
+/// Handles the record batches of one producer connection or call. Each batch is appended to the
+/// local leader or forwarded to a leader on another node, and batches for the same partition are
+/// stored in arrival order.
 ///
-/// **Threading:** any thread. Batches whose order matters come one after the other.
+/// Thread-safe, but batches whose order matters must not be submitted concurrently.
 public final class ProduceSession implements AutoCloseable {
 
     private final PartitionRouter router;
@@ -35,7 +36,7 @@ public final class ProduceSession implements AutoCloseable {
     private final RequestContext caller;
     private final @Nullable ProduceForwarder forwarder;
 
-    /// @param forwarder `null`: what is not led here is refused
+    /// @param forwarder null to reject batches for partitions that this node does not lead
     ProduceSession(
             PartitionRouter router,
             RequestMeters meters,
@@ -47,13 +48,15 @@ public final class ProduceSession implements AutoCloseable {
         this.forwarder = forwarder;
     }
 
-    /// What is asked for a batch.
+    /// The options for appending one batch.
     ///
-    /// @param leaderEpoch when present, only a leader of this epoch takes it, and it is not
-    ///   forwarded: its sender wants that leader's answer, or to hear that its time is over
-    /// @param deadlineMs monotonic; an acknowledgement that comes later is an unknown outcome
-    /// @param keepsOffsets the batch has its offsets already, and fits the end of the log or is
-    ///   refused
+    /// @param leaderEpoch if present, only the leader of this epoch accepts the batch and it is
+    ///   never forwarded, so the producer gets that leader's response or learns that the epoch is
+    ///   stale
+    /// @param deadlineMs the monotonic deadline; without an acknowledgement by then, the outcome is
+    ///   unknown
+    /// @param keepsOffsets whether the batch already has its offsets; it is then rejected unless it
+    ///   fits at the end of the log
     public record Options(
             Acks acks, OptionalInt leaderEpoch, long deadlineMs, boolean keepsOffsets) {
 
@@ -62,26 +65,27 @@ public final class ProduceSession implements AutoCloseable {
         }
     }
 
-    /// The topic, if the caller may write to it.
+    /// Resolves a topic and checks that the caller may write to it.
     ///
-    /// @throws ApiException as [dev.weir.broker.security.AccessControl#resolveTopic]
+    /// @throws ApiException see [dev.weir.broker.security.AccessControl#resolveTopic]
     public TopicImage topic(TopicKey key) {
         return router.topic(key, caller, Operation.WRITE);
     }
 
-    /// Checks that a batch for this partition would be taken, as far as this node can know.
+    /// Checks that this node leads the partition if the batch cannot be forwarded.
     ///
-    /// @throws ApiException `NOT_LEADER`, `NO_LEADER` for what may not be forwarded
+    /// @throws ApiException `NOT_LEADER` or `NO_LEADER` if it does not
     public void requireLeader(TopicImage topic, int partition, Options options) {
         if (forwarder(options) == null) {
             var _ = router.replica(topic, partition, options.leaderEpoch);
         }
     }
 
-    /// Stores a batch.
+    /// Appends a batch asynchronously.
     ///
-    /// @param batch writable, from index 0 to the limit; offset and epoch are stamped in place
-    /// @param listener told all, whatever goes wrong
+    /// @param batch a writable buffer, from index 0 to its limit; the base offset and leader epoch
+    ///   are written in place
+    /// @param listener receives the outcome, including every failure
     public void append(
             TopicImage topic,
             int partition,
@@ -101,8 +105,8 @@ public final class ProduceSession implements AutoCloseable {
             }
             var replica = router.leadingReplica(topic, id).orElse(null);
             int epoch = topic.partitions().get(partition).leaderEpoch();
-            // A replica that has not heard yet that it leads would refuse this batch and take the
-            // next.
+            // A replica that has not applied its leadership yet could reject this batch and accept
+            // the next, which would reorder them.
             if (replica != null && replica.isLeaderInEpoch(epoch) && forward.tryLocal(id, epoch)) {
                 local.produce(replica, OptionalInt.of(epoch));
             } else {
@@ -115,19 +119,19 @@ public final class ProduceSession implements AutoCloseable {
         }
     }
 
-    /// `null` for what may not be forwarded.
+    /// Returns the forwarder, or null if a batch with these options must not be forwarded.
     private @Nullable ProduceForwarder forwarder(Options options) {
         return options.leaderEpoch.isEmpty() ? forwarder : null;
     }
 
-    /// The node stops: what waits for a leader is refused.
+    /// Rejects the batches that are waiting for a leader, because the node is shutting down.
     public void stop() {
         if (forwarder != null) {
             forwarder.stop();
         }
     }
 
-    /// The producer is gone, or has all its answers.
+    /// Ends the session once the producer has disconnected or received all responses.
     @Override
     public void close() {
         if (forwarder != null) {
@@ -135,7 +139,7 @@ public final class ProduceSession implements AutoCloseable {
         }
     }
 
-    /// Counts what another node stored.
+    /// Counts forwarded records once they are stored.
     private final class MeteringListener implements BatchListener {
 
         private final BatchListener listener;
@@ -161,7 +165,8 @@ public final class ProduceSession implements AutoCloseable {
         }
     }
 
-    /// A batch at this node's replica. Should that not lead after all, the batch is forwarded.
+    /// A batch submitted to the local replica. It is forwarded if that replica turns out not to be
+    /// the leader.
     private final class LocalBatch implements ProduceListener {
 
         private final @Nullable ProduceForwarder forward;
@@ -169,7 +174,7 @@ public final class ProduceSession implements AutoCloseable {
         private final TopicIdPartition id;
         private final Options options;
         private final BatchListener listener;
-        // Left once it is appended: its bytes are no longer counted then.
+        // Cleared after the append, because its bytes are no longer charged to the memory budget.
         private @Nullable ByteBuffer batch;
 
         LocalBatch(
@@ -190,7 +195,7 @@ public final class ProduceSession implements AutoCloseable {
         void produce(Partition replica, OptionalInt epoch) {
             var bytes = batch;
             if (bytes == null) {
-                throw new IllegalStateException("the batch was produced before");
+                throw new IllegalStateException("the batch has already been submitted");
             }
             try {
                 replica.produce(

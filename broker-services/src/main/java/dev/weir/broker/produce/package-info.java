@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Records on their way in: which partition takes a batch, and batches for leaders on other nodes.
+/// The produce path: appends each batch to the local leader, or forwards it to the leader on
+/// another node.
 ///
-/// Owns the order of one stream's batches for each partition. Sees nothing of how records are read.
+/// [dev.weir.broker.produce.ProduceService] creates a [dev.weir.broker.produce.ProduceSession] for
+/// each producer connection or call, which preserves the order of its batches per partition. This
+/// package does not depend on the fetch path.
 @NullMarked
 package dev.weir.broker.produce;
 

@@ -9,16 +9,16 @@ import dev.weir.replica.core.ReplicationLane;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 
-/// Links for partitions that are there before the streams are. Until [#setDelegate] everything is
-/// lost.
+/// A [ReplicaLinks] proxy that lets partitions be opened before the replication transport has
+/// started. Messages sent before [#setDelegate] are dropped.
 ///
-/// **Threading:** any thread.
+/// Thread-safe.
 public final class DeferredReplicaLinks implements ReplicaLinks {
 
     private volatile ReplicaLinks delegate = NONE;
     private volatile ReplicaReader reader = NONE::readFromReplica;
 
-    /// Reads single copies, see [ReplicaLinks#readFromReplica].
+    /// Reads records from another node's replica; see [ReplicaLinks#readFromReplica].
     @FunctionalInterface
     public interface ReplicaReader {
 
@@ -26,12 +26,12 @@ public final class DeferredReplicaLinks implements ReplicaLinks {
                 int fromNode, TopicIdPartition partition, long offset, int maxBytes);
     }
 
-    /// From now on everything goes there.
+    /// Sends all further messages through `links`.
     public void setDelegate(ReplicaLinks links) {
         delegate = links;
     }
 
-    /// From now on copies are read there.
+    /// Sends all further replica reads through `newReader`.
     public void setReader(ReplicaReader newReader) {
         reader = newReader;
     }

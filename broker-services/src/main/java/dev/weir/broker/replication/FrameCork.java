@@ -4,10 +4,10 @@ package dev.weir.broker.replication;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
-/// Holds back what a thread sends while it hands out the messages of a frame, so that the answers
-/// of many partitions leave in one frame too.
+/// Delays a thread's outgoing replication messages while it dispatches an incoming frame, so that
+/// the responses of many partitions are batched into one frame. The idea is the same as `TCP_CORK`.
 ///
-/// **Threading:** one for each thread; never shared.
+/// Not thread-safe: each thread has its own instance.
 final class FrameCork {
 
     private static final ThreadLocal<FrameCork> CURRENT = ThreadLocal.withInitial(FrameCork::new);
@@ -17,17 +17,18 @@ final class FrameCork {
 
     private FrameCork() {}
 
-    /// The thread's own.
+    /// Returns the current thread's instance.
     static FrameCork current() {
         return CURRENT.get();
     }
 
-    /// From now on outboxes wait for [#flush] or [#end].
+    /// Starts holding back outboxes until [#flush] or [#end].
     void begin() {
         corked = true;
     }
 
-    /// Whether the outbox is held back; the caller then leaves its sending to the flush.
+    /// Holds back `outbox` if corked and returns whether it did. If so, the caller leaves the
+    /// sending to the flush.
     boolean tryHold(FrameOutbox outbox) {
         if (corked) {
             held.add(outbox);
@@ -35,7 +36,7 @@ final class FrameCork {
         return corked;
     }
 
-    /// Sends what was held back.
+    /// Drains the outboxes that were held back.
     void flush() {
         if (held.isEmpty()) {
             return;
@@ -47,7 +48,7 @@ final class FrameCork {
         }
     }
 
-    /// Sends what was held back, and holds back no more.
+    /// Drains the outboxes that were held back and stops corking.
     void end() {
         corked = false;
         flush();

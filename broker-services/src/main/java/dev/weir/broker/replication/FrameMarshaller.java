@@ -17,15 +17,17 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 
-/// Frames to bytes and back. A frame is written while it is handed to the call, if the call is on a
-/// connection already: pushes are sent by servers only, whose calls always are.
+/// The gRPC marshaller that serializes and parses replication frames.
+///
+/// If a call already has a connection, a frame is serialized synchronously while it is handed to
+/// the call. That is always true for pushed batches, because only servers send them.
 final class FrameMarshaller implements Marshaller<ReplicationFrame> {
 
     private final FrameReader.Origin writer;
     private final int maxMessageBytes;
 
-    /// @param writer the side whose frames these are
-    /// @param maxMessageBytes a larger one is not read
+    /// @param writer the side that writes these frames
+    /// @param maxMessageBytes the maximum size of a frame to read
     FrameMarshaller(FrameReader.Origin writer, int maxMessageBytes) {
         this.writer = writer;
         this.maxMessageBytes = maxMessageBytes;
@@ -43,22 +45,27 @@ final class FrameMarshaller implements Marshaller<ReplicationFrame> {
         } catch (InvalidProtocolBufferException e) {
             throw invalid("invalid replication frame", e);
         } catch (IOException e) {
-            throw invalid("the frame could not be read", e);
+            throw invalid("cannot read the replication frame", e);
         }
     }
 
-    /// One copy: from the network's buffers.
+    /// Copies the frame out of the network buffers, which is the only copy made.
     private byte[] bytesOf(InputStream stream) throws IOException {
         if (!(stream instanceof KnownLength)) {
             return stream.readNBytes(maxMessageBytes);
         }
         int size = stream.available();
         if (size > maxMessageBytes) {
-            throw invalid("a frame of " + size + " bytes", null);
+            throw invalid(
+                    "the replication frame of "
+                            + size
+                            + " bytes exceeds the limit of "
+                            + maxMessageBytes,
+                    null);
         }
         var bytes = new byte[size];
         if (stream.readNBytes(bytes, 0, size) != size) {
-            throw invalid("the frame ended early", null);
+            throw invalid("the replication frame is truncated", null);
         }
         return bytes;
     }
@@ -67,7 +74,7 @@ final class FrameMarshaller implements Marshaller<ReplicationFrame> {
         return Status.INTERNAL.withDescription(message).withCause(cause).asRuntimeException();
     }
 
-    /// A frame on its way out.
+    /// Presents an outgoing frame to gRPC as a stream.
     private static final class FrameInputStream extends InputStream
             implements Drainable, KnownLength {
 

@@ -15,29 +15,31 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What one stream has to send: in order, several messages a frame, and only while the transport
-/// takes it. What waits here is not in the network's memory: pushes stand in mapped segments, or in
-/// the messages that brought them.
+/// The send queue of one replication stream. It sends messages in order, batched into frames, and
+/// only while the transport is ready.
 ///
-/// **Threading:** any thread offers; whoever finds nobody sending sends.
+/// Queued messages use no network buffers: pushed batches stay in mapped segments, or in the
+/// messages that delivered them. The queue is limited to [#MAX_MESSAGES] and [#MAX_BYTES]. A
+/// message beyond these limits is rejected, and the stream then ends.
 ///
-/// **Bound:** [#MAX_MESSAGES] and [#MAX_BYTES]; an offer beyond them is refused, and its stream
-/// ends.
+/// Thread-safe. A thread that offers a message also sends it, unless another thread is already
+/// sending.
 final class FrameOutbox {
 
-    /// Messages that may wait.
+    /// The maximum number of queued messages.
     static final int MAX_MESSAGES = 65_536;
 
-    /// Bytes that may wait: the largest batch, behind what waits when it is admitted.
+    /// The maximum number of queued bytes. It allows for the largest batch behind whatever is
+    /// queued when it is admitted.
     static final long MAX_BYTES = 64L << 20;
 
-    /// Waiting bytes from which on no push is admitted.
+    /// The number of queued bytes at which backpressure starts and pushes are no longer admitted.
     static final long HIGH_WATER_BYTES = 1 << 20;
 
-    /// Waiting bytes at which pushes are admitted again.
+    /// The number of queued bytes at which backpressure ends.
     static final long LOW_WATER_BYTES = HIGH_WATER_BYTES / 2;
 
-    /// No further message is put into a frame of this size, in bytes.
+    /// The size up to which messages are batched into one frame, in bytes.
     private static final int FRAME_BYTES = 512 * 1024;
 
     private static final Logger LOG = LoggerFactory.getLogger(FrameOutbox.class);
@@ -59,13 +61,13 @@ final class FrameOutbox {
     /// The stream that sends through this outbox.
     interface Owner {
 
-        /// The call failed under a message.
+        /// Called when sending a frame has failed.
         void onSendFailed(Throwable failure);
 
-        /// Fewer bytes wait: pushes are admitted again.
+        /// Called when backpressure ends and pushes are admitted again.
         void onWritable();
 
-        /// Ends the call. Nobody is sending, and nobody will.
+        /// Ends the call. No send is in progress, and none will follow.
         void finish();
     }
 
@@ -76,7 +78,7 @@ final class FrameOutbox {
         this.meters = meters;
     }
 
-    /// From now on messages go out.
+    /// Starts sending.
     void open() {
         synchronized (queue) {
             open = true;
@@ -84,9 +86,9 @@ final class FrameOutbox {
         drain();
     }
 
-    /// Queues a message behind the others.
+    /// Queues a message.
     ///
-    /// @return false if it was dropped: too much waits, or the stream has ended
+    /// @return false if it was dropped because the queue is full or the stream has ended
     boolean offer(PartitionMessage message) {
         int size = message.sizeBytes();
         boolean accepted;
@@ -106,14 +108,14 @@ final class FrameOutbox {
         return accepted;
     }
 
-    /// Whether a push may be offered now.
+    /// Returns whether a push may be offered now.
     boolean isWritable() {
         synchronized (queue) {
             return open && !ended && !isBackpressured;
         }
     }
 
-    /// Sees to it that something is sent in each interval between two calls.
+    /// Sends a keepalive if nothing was sent since the previous tick.
     void tick() {
         synchronized (queue) {
             keepaliveDue = !sentSinceTick;
@@ -130,7 +132,7 @@ final class FrameOutbox {
         drain();
     }
 
-    /// Drops what waits and lets the owner end the call as soon as nobody is sending.
+    /// Drops the queued messages, and has the owner end the call once no send is in progress.
     void end() {
         List<PartitionMessage> dropped;
         boolean shouldFinish;
@@ -151,14 +153,14 @@ final class FrameOutbox {
         }
     }
 
-    /// Messages not sent yet.
+    /// Returns the number of queued messages.
     int size() {
         synchronized (queue) {
             return queue.size();
         }
     }
 
-    /// Sends what the transport takes.
+    /// Sends frames while the transport is ready.
     void drain() {
         synchronized (queue) {
             if (sending) {
@@ -225,8 +227,8 @@ final class FrameOutbox {
         } catch (IllegalStateException | StatusRuntimeException closed) {
             owner.onSendFailed(closed);
         } catch (RuntimeException | Error broken) {
-            // A mapped page that cannot be read, for one. gRPC has closed the call.
-            LOG.error("A replication frame could not be sent", broken);
+            // For example, a mapped page could not be read. gRPC has closed the call.
+            LOG.error("Failed to send a replication frame", broken);
             owner.onSendFailed(broken);
         } finally {
             frame.release();

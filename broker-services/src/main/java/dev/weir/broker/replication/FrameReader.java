@@ -29,13 +29,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/// Reads frames from the bytes of one message. What a push carries stays where it is: a slice of
-/// those bytes.
+/// Parses a replication frame from the protobuf bytes of one gRPC message. Pushed batches are not
+/// copied; they are slices of those bytes.
 ///
-/// Fields may come in any order, and unknown ones are skipped, as protobuf wants it.
+/// As protobuf requires, fields may come in any order and unknown fields are skipped.
 final class FrameReader {
 
-    /// Which side wrote the frame.
+    /// The side that wrote the frame.
     enum Origin {
         FOLLOWER,
         LEADER
@@ -45,7 +45,7 @@ final class FrameReader {
     private final Origin origin;
     private final CodedInputStream in;
 
-    // Of the message that is being read.
+    // The fields of the message being parsed.
     private long topicHigh;
     private long topicLow;
     private int partition;
@@ -57,16 +57,16 @@ final class FrameReader {
     private final ByteBuffer[] parts = new ByteBuffer[2];
     private int body;
 
-    /// @param bytes one whole message, which nobody else writes to
+    /// @param bytes one complete message, which must not be modified afterwards
     FrameReader(byte[] bytes, Origin origin) {
         this.bytes = bytes;
         this.origin = origin;
         this.in = CodedInputStream.newInstance(bytes);
     }
 
-    /// Reads the frame.
+    /// Parses the frame.
     ///
-    /// @throws IOException if the bytes are no frame of that side
+    /// @throws IOException if the bytes are not a valid frame from the expected side
     ReplicationFrame read() throws IOException {
         ReplicationHandshake hello = null;
         boolean isReceiving = false;
@@ -132,7 +132,7 @@ final class FrameReader {
         }
         in.popLimit(end);
         if (partition < 0) {
-            throw new InvalidProtocolBufferException("partition " + partition + " < 0");
+            throw new InvalidProtocolBufferException("invalid partition number " + partition);
         }
         return new PartitionMessage(
                 new TopicIdPartition(new UUID(topicHigh, topicLow), partition),
@@ -159,7 +159,7 @@ final class FrameReader {
         in.popLimit(end);
     }
 
-    /// Bytes are read where they are: no copy.
+    /// Reads a bytes field as a slice, without copying.
     private void readPart(int field) throws IOException {
         int length = in.readRawVarint32();
         int at = in.getTotalBytesRead();
@@ -278,6 +278,6 @@ final class FrameReader {
     }
 
     private static IOException noBody() {
-        return new InvalidProtocolBufferException("a replica message of no known kind");
+        return new InvalidProtocolBufferException("unknown type of replication message");
     }
 }

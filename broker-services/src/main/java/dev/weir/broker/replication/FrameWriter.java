@@ -22,13 +22,15 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.UUID;
 
-/// Writes frames as `weir.internal.v1` says, without building its messages first: the bytes of a
-/// push go from where they are stored to the transport's buffer through a small array.
+/// Serializes a replication frame in the protobuf format of `weir.internal.v1`, without building
+/// protobuf message objects. Pushed batches are copied from storage to the transport's buffer
+/// through a small array.
 ///
-/// Every field is written, zero or not, so that sizes are sums.
+/// Every field is written, even if it is zero, which keeps the size calculation a simple sum.
 final class FrameWriter {
 
-    /// Above the size of a message without batches or a reset's state, in bytes.
+    /// An upper bound on the size of a message, excluding batches and the state in a reset, in
+    /// bytes.
     static final int MESSAGE_BYTES = 160;
 
     private static final int CHUNK_BYTES = 16 * 1024;
@@ -44,7 +46,7 @@ final class FrameWriter {
         this.frame = frame;
     }
 
-    /// Size of the whole frame, in bytes.
+    /// Returns the serialized size of the frame, in bytes.
     int sizeBytes() {
         int size = 0;
         var hello = frame.hello();

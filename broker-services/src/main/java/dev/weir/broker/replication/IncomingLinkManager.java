@@ -29,11 +29,12 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
-/// The streams that other nodes opened to this one, to follow what it leads: at most one for each
-/// node and lane. A new one takes the place of the one before: its process is newer, or has given
-/// that one up.
+/// Accepts and tracks the replication streams that followers on other nodes open to this node.
 ///
-/// **Threading:** any thread.
+/// There is at most one stream per node and lane (in-sync or catching up). A new stream replaces
+/// the previous one, since its peer has either restarted or abandoned the old stream.
+///
+/// Thread-safe.
 final class IncomingLinkManager {
 
     private static final Logger LOG = LoggerFactory.getLogger(IncomingLinkManager.class);
@@ -43,16 +44,16 @@ final class IncomingLinkManager {
     private final Map<ReplicationStream.Peer, ReplicationStream> streams =
             new ConcurrentHashMap<>();
 
-    /// Calls that have not said who they are, too.
+    /// All open calls, including those that have not completed the handshake.
     private final Set<IncomingCall> calls = ConcurrentHashMap.newKeySet();
 
-    /// @param onCall told of every stream that was opened
+    /// @param onCall run whenever a call is opened
     IncomingLinkManager(LinkContext context, Runnable onCall) {
         this.context = context;
         this.onCall = onCall;
     }
 
-    /// To be added to the internal listener.
+    /// Returns the gRPC service to add to the internal listener.
     ServerServiceDefinition service() {
         var descriptor =
                 ServiceDescriptor.newBuilder(ReplicationServiceGrpc.SERVICE_NAME)
@@ -65,12 +66,12 @@ final class IncomingLinkManager {
                 .build();
     }
 
-    /// The stream of that node and lane; null if there is none now.
+    /// Returns the stream of a node and lane, or null if there is none.
     @Nullable ReplicationStream find(ReplicationStream.Peer peer) {
         return streams.get(peer);
     }
 
-    /// Whether there is a stream, of which ticks are due.
+    /// Returns whether any call is open and needs [#tick].
     boolean hasStreams() {
         return !calls.isEmpty();
     }
@@ -79,7 +80,7 @@ final class IncomingLinkManager {
         calls.forEach(IncomingCall::tick);
     }
 
-    /// Ends the streams of which that is true.
+    /// Ends the streams that match `condition`.
     void closeIf(Predicate<ReplicationStream> condition, String reason) {
         for (var stream : all()) {
             if (condition.test(stream)) {
@@ -90,7 +91,7 @@ final class IncomingLinkManager {
 
     void close() {
         calls.forEach(IncomingCall::rejectOnShutdown);
-        closeIf(_ -> true, "this node stops");
+        closeIf(_ -> true, "this node is shutting down");
     }
 
     private Collection<ReplicationStream> all() {
@@ -113,7 +114,7 @@ final class IncomingLinkManager {
         return call;
     }
 
-    /// One call, before and after it has said who it is.
+    /// One incoming call, before and after its handshake.
     private final class IncomingCall
             implements StreamObserver<ReplicationFrame>, ReplicationStream.Role {
 
@@ -132,7 +133,7 @@ final class IncomingLinkManager {
             out.disableAutoRequest();
             out.setOnReadyThreshold(ReplicationMethod.READY_BYTES);
             out.setOnReadyHandler(this::onReady);
-            out.setOnCancelHandler(() -> onPeerGone("the peer is gone", null));
+            out.setOnCancelHandler(() -> onPeerGone("the peer disconnected", null));
             calls.add(this);
             onCall.run();
             out.request(1);
@@ -150,12 +151,12 @@ final class IncomingLinkManager {
 
         @Override
         public void onError(Throwable failure) {
-            onPeerGone("the peer is gone", failure);
+            onPeerGone("the peer disconnected", failure);
         }
 
         @Override
         public void onCompleted() {
-            onPeerGone("the peer ended it", null);
+            onPeerGone("the peer closed the stream", null);
         }
 
         @Override
@@ -181,7 +182,10 @@ final class IncomingLinkManager {
 
         @Override
         public void close() {
-            fail(Status.UNAVAILABLE.withDescription("the stream was given up").asException());
+            fail(
+                    Status.UNAVAILABLE
+                            .withDescription("the leader closed the replication stream")
+                            .asException());
         }
 
         void tick() {
@@ -190,14 +194,17 @@ final class IncomingLinkManager {
                 established.tick();
             } else if (++idleTicks > 2 * ReplicationStream.MAX_IDLE_TICKS) {
                 calls.remove(this);
-                fail(Status.DEADLINE_EXCEEDED.withDescription("no hello").asException());
+                fail(
+                        Status.DEADLINE_EXCEEDED
+                                .withDescription("timed out waiting for the replication handshake")
+                                .asException());
             }
         }
 
         void rejectOnShutdown() {
             if (stream == null) {
                 calls.remove(this);
-                fail(Status.UNAVAILABLE.withDescription("the node stops").asException());
+                fail(Status.UNAVAILABLE.withDescription("the node is shutting down").asException());
             }
         }
 
@@ -222,15 +229,18 @@ final class IncomingLinkManager {
             if (!(frame.hello() instanceof ReplicationHandshake.OfFollower hello)
                     || context.isClosed()) {
                 frame.release();
-                reject("NO_HELLO", "the first message of a stream says who sends it");
+                reject(
+                        "NO_HELLO",
+                        "the first message of a replication stream must be a follower's handshake");
                 return;
             }
             if (hello.protocolVersion() != ReplicationHandshake.PROTOCOL_VERSION) {
                 reject(
                         "UNKNOWN_PROTOCOL_VERSION",
-                        "this node speaks version " + ReplicationHandshake.PROTOCOL_VERSION);
+                        "this node supports replication protocol version "
+                                + ReplicationHandshake.PROTOCOL_VERSION);
             } else if (!hello.clusterId().equals(context.clusterId())) {
-                reject("FOREIGN_CLUSTER", "this node is of cluster " + context.clusterId());
+                reject("FOREIGN_CLUSTER", "this node belongs to cluster " + context.clusterId());
             } else if (hello.toNodeId() != context.nodeId() || hello.nodeId() == hello.toNodeId()) {
                 reject("WRONG_NODE", "this is node " + context.nodeId());
             } else {
@@ -248,18 +258,18 @@ final class IncomingLinkManager {
             stream = established;
             var before = streams.put(peer, established);
             if (before != null) {
-                before.end("its node opened another one", null);
+                before.end("replaced by a newer stream from the same node", null);
             }
             established.onEstablished(hello.incarnation());
             if (out.isCancelled() || context.isClosed()) {
-                established.end("the peer is gone", null);
+                established.end("the peer disconnected", null);
             } else {
                 out.request(1);
             }
         }
 
         private void reject(String reason, String text) {
-            LOG.warn("a replication stream was refused: {}: {}", reason, text);
+            LOG.warn("Rejected a replication stream: {}: {}", reason, text);
             calls.remove(this);
             fail(
                     StatusProto.toStatusException(
@@ -279,7 +289,7 @@ final class IncomingLinkManager {
             try {
                 out.onError(status);
             } catch (IllegalStateException e) {
-                LOG.debug("the call was over already", e);
+                LOG.debug("The replication call had already ended", e);
             }
         }
     }

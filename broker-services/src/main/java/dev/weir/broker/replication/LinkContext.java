@@ -11,17 +11,16 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// What all streams of a node share.
+/// The state and dependencies that all replication streams of a node share.
 ///
-/// @param clusterId of the cluster
-/// @param nodeId this node
-/// @param incarnation this process
-/// @param inbox takes what comes
-/// @param budgets bytes of pushes that have come and are not written yet, for each lane
-/// @param meters counts
-/// @param writabilityWaiters those who wait until they may push, by peer
-/// @param idleTimeouts decides when a silent stream is closed
-/// @param closed set once the node stops: nobody is told of ends any more
+/// @param nodeId this node's id
+/// @param incarnation this process's incarnation id
+/// @param inbox receives incoming messages
+/// @param budgets the memory budget of each lane, for batches that were received and not yet
+///   written
+/// @param writabilityWaiters the partitions waiting for backpressure to end, by peer
+/// @param idleTimeouts decides when an idle stream is closed
+/// @param closed set when the node shuts down; ended streams are no longer reported after that
 record LinkContext(
         UUID clusterId,
         int nodeId,
@@ -59,7 +58,7 @@ record LinkContext(
     MemoryBudget budget(ReplicationLane lane) {
         var budget = budgets.get(lane);
         if (budget == null) {
-            throw new IllegalStateException("no budget for " + lane);
+            throw new IllegalStateException("no memory budget for replication lane " + lane);
         }
         return budget;
     }

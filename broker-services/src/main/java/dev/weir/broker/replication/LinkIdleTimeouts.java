@@ -5,10 +5,11 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;
 
-/// Decides after how much silence a replication stream is closed (ADR 0028). The timeout doubles if
-/// streams to the same peer keep expiring, because a peer that is slower than the timeout could
-/// otherwise never replicate. Handshakes back off separately, so the failed attempts to reach a
-/// hung node do not delay the detection of its next failure.
+/// Decides when to close a replication stream that has received nothing for too long (ADR 0028).
+///
+/// The timeout doubles if streams to the same peer keep expiring, because a peer that is slower
+/// than the timeout could otherwise never replicate. Handshakes back off separately, so the failed
+/// attempts to reach a hung node do not delay the detection of its next failure.
 ///
 /// Thread-safe. Keeps two entries per peer and lane.
 final class LinkIdleTimeouts {
@@ -34,8 +35,8 @@ final class LinkIdleTimeouts {
         this.nowMs = nowMs;
     }
 
-    /// Returns whether a stream that has been silent for `silenceMs` must be closed, and if so
-    /// counts the expiry.
+    /// Returns whether a stream that has been idle for `idleMs` must be closed, and if so counts
+    /// the expiry.
     ///
     /// @param isEstablished whether the handshake is complete
     synchronized boolean checkExpired(

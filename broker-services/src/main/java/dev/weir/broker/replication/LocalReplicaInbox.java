@@ -10,17 +10,19 @@ import dev.weir.replica.storage.PartitionRegistry;
 
 import java.util.Optional;
 
-/// Hands messages to this node's replicas. A session with a replica that is not here, perhaps
-/// because this node's image is behind, is refused; all else for it is dropped.
+/// Delivers incoming replication messages to this node's replicas.
 ///
-/// **Threading:** any thread; on an event loop the replica's work is done inline.
+/// If the replica does not exist here, for example because this node's metadata is stale, a request
+/// to open a session is rejected and any other message is dropped.
+///
+/// Thread-safe. On an event loop, the replica processes the message inline.
 public final class LocalReplicaInbox implements ReplicaInbox {
 
     private final PartitionRegistry partitions;
     private final ReplicaLinks links;
 
-    /// @param partitions of this node
-    /// @param links take refusals
+    /// @param partitions this node's replicas
+    /// @param links sends the rejections
     public LocalReplicaInbox(PartitionRegistry partitions, ReplicaLinks links) {
         this.partitions = partitions;
         this.links = links;

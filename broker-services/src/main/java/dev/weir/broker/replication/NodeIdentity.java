@@ -3,9 +3,7 @@ package dev.weir.broker.replication;
 
 import java.util.UUID;
 
-/// Who this process is.
+/// Identifies this process in replication handshakes, by cluster id, node id and incarnation id.
 ///
-/// @param clusterId of its cluster
-/// @param nodeId of its node
-/// @param incarnation its own, new at each start
+/// @param incarnation a unique id that is new at each start
 public record NodeIdentity(UUID clusterId, int nodeId, UUID incarnation) {}

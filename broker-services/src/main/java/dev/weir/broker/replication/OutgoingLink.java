@@ -25,27 +25,29 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/// This node's way to one that it follows, on one lane: a stream that is opened when a partition
-/// has something to say, and again, after a pause, when one has after a break.
+/// A follower's replication connection to one leader node on one lane (in-sync or catch-up
+/// traffic). The stream is opened when the first message is sent. If it breaks, the next message
+/// reopens it after a backoff.
 ///
 /// ```
-///            send                 hello answered
-///   idle ─────────▶ connecting ─────────────────▶ agreed
+///            send               handshake done
+///   idle ─────────▶ connecting ─────────────────▶ established
 ///     ▲                  │ end                      │ end
-///     └──── pause ◀──────┴──────────────────────────┘   (20 ms, doubled up to 500 ms)
+///     └─── backoff ◀─────┴──────────────────────────┘   (20 ms, doubled up to 500 ms)
 /// ```
 ///
-/// **Threading:** any thread; the state is guarded by `this`, and nobody is called while it is
-/// held.
+/// Thread-safe. The state is guarded by `this`, and no callback runs while the lock is held.
 final class OutgoingLink {
 
     private static final int MIN_BACKOFF_MS = 20;
     private static final int MAX_BACKOFF_MS = 500;
 
-    /// After this long without another attempt nobody knows any more.
+    /// How long after its last failure the link counts as disconnected. Without a newer attempt,
+    /// the peer's state is unknown after that.
     private static final long DISCONNECTED_WINDOW_NS = TimeUnit.SECONDS.toNanos(3);
 
-    /// Messages that wait for a pause to end; sessions are opened one a partition.
+    /// The maximum number of messages queued during a backoff. Each partition sends one to open its
+    /// session.
     private static final int MAX_PENDING_MESSAGES = FrameOutbox.MAX_MESSAGES;
 
     private static final Logger LOG = LoggerFactory.getLogger(OutgoingLink.class);
@@ -73,7 +75,8 @@ final class OutgoingLink {
         this.notBeforeNs = System.nanoTime();
     }
 
-    /// Sends, now or when the stream is there, or loses the message.
+    /// Sends the message, or queues it until a stream is opened. Drops it if the queue is full or
+    /// the transport is closed.
     void send(PartitionMessage message) {
         ConnectionAttempt current;
         synchronized (this) {
@@ -104,7 +107,7 @@ final class OutgoingLink {
         }
     }
 
-    /// Ends the stream if it goes to another address or process than it should.
+    /// Ends the stream if the peer's address or incarnation differs from the given one.
     void closeIfStale(Endpoint address, @Nullable UUID incarnation) {
         var current = current();
         if (current == null) {
@@ -112,11 +115,11 @@ final class OutgoingLink {
         }
         var peerIncarnation = current.stream().peerIncarnation();
         if (!current.address.equals(address)) {
-            current.stream().end("the node has another address", null);
+            current.stream().end("the peer's address changed", null);
         } else if (incarnation != null
                 && peerIncarnation != null
                 && !peerIncarnation.equals(incarnation)) {
-            current.stream().end("the node has another process", null);
+            current.stream().end("the peer restarted", null);
         }
     }
 
@@ -127,7 +130,7 @@ final class OutgoingLink {
         }
     }
 
-    /// Whether the stream broke a moment ago, or could not be opened, and is not there again.
+    /// Returns whether the stream recently broke or failed to open and has not been reestablished.
     synchronized boolean isDisconnected() {
         return failures > 0 && System.nanoTime() - brokenNs < DISCONNECTED_WINDOW_NS;
     }
@@ -144,11 +147,12 @@ final class OutgoingLink {
         try {
             var _ = timer.schedule(this::connect, waitNs, TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException e) {
-            LOG.debug("no more streams: the node stops", e);
+            LOG.debug("Not opening a replication stream because this node is shutting down", e);
         }
     }
 
-    /// A link that failed here would wait for ever for what is scheduled already.
+    /// Opens a stream. Catches every failure, because otherwise `scheduled` would stay set and the
+    /// link would never reconnect.
     private void connect() {
         if (context.isClosed()) {
             return;
@@ -158,15 +162,16 @@ final class OutgoingLink {
             opened = newAttempt(channels.address(peer.node()));
             flushPending(opened);
         } catch (RuntimeException | Error e) {
-            LOG.error("No stream to node {}", peer.node(), e);
+            LOG.error("Failed to open a replication stream to node {}", peer.node(), e);
             if (opened != null) {
-                opened.stream().end("it could not be opened", e);
+                opened.stream().end("the stream could not be opened", e);
             }
             flushPending(null);
         }
     }
 
-    /// Sends what waits, and from then on everything, on the attempt; without one it is lost.
+    /// Sends the queued messages on `opened` and makes it the current attempt. Drops them if
+    /// `opened` is null.
     private void flushPending(@Nullable ConnectionAttempt opened) {
         for (var waiting = takePending(opened); !waiting.isEmpty(); waiting = takePending(opened)) {
             if (opened == null) {
@@ -178,26 +183,33 @@ final class OutgoingLink {
         if (opened != null) {
             opened.begin();
             if (context.isClosed()) {
-                opened.stream().end("this node stops", null);
+                opened.stream().end("this node is shutting down", null);
             }
         }
     }
 
     private @Nullable ConnectionAttempt newAttempt(Optional<Endpoint> address) {
         if (address.isEmpty()) {
-            LOG.debug("node {} has no address yet", peer.node());
+            LOG.debug(
+                    "Cannot open a replication stream to node {} because its address is not known"
+                            + " yet",
+                    peer.node());
             return null;
         }
         try {
             return new ConnectionAttempt(address.get());
         } catch (RuntimeException e) {
-            LOG.error("No stream to node {} at {}", peer.node(), address.get(), e);
+            LOG.error(
+                    "Failed to open a replication stream to node {} at {}",
+                    peer.node(),
+                    address.get(),
+                    e);
             return null;
         }
     }
 
-    /// What waits; if nothing does, from now on messages go to the attempt itself, behind those
-    /// that have waited.
+    /// Removes and returns the queued messages. Publishes `opened` only once the queue is empty, so
+    /// that new messages cannot overtake queued ones.
     private synchronized List<PartitionMessage> takePending(@Nullable ConnectionAttempt opened) {
         var waiting = pending;
         pending = new ArrayList<>();
@@ -224,7 +236,7 @@ final class OutgoingLink {
         notBeforeNs = brokenNs + TimeUnit.MILLISECONDS.toNanos(backoffMs);
     }
 
-    /// One connection, and the call on it.
+    /// One gRPC channel to the peer and the replication call on it.
     private final class ConnectionAttempt
             implements ClientResponseObserver<ReplicationFrame, ReplicationFrame>,
                     ReplicationStream.Role {
@@ -235,7 +247,7 @@ final class OutgoingLink {
         private @Nullable ClientCallStreamObserver<ReplicationFrame> call;
         private @Nullable ReplicationStream stream;
 
-        /// Guarded by the link.
+        /// Guarded by the enclosing [OutgoingLink].
         private boolean isEnded;
 
         ConnectionAttempt(Endpoint address) {
@@ -264,7 +276,7 @@ final class OutgoingLink {
             return part;
         }
 
-        /// Before the call starts: nothing has come yet.
+        /// Creates the stream. gRPC calls this before any frame can arrive.
         @Override
         public void beforeStart(ClientCallStreamObserver<ReplicationFrame> requests) {
             call = requests;
@@ -273,7 +285,7 @@ final class OutgoingLink {
             requests.setOnReadyHandler(this::onReady);
         }
 
-        /// Says hello, and listens.
+        /// Sends the handshake and requests the peer's response.
         void begin() {
             try {
                 call().onNext(
@@ -287,7 +299,7 @@ final class OutgoingLink {
                                                 peer.node())));
                 call().request(1);
             } catch (IllegalStateException e) {
-                stream().end("the call was over at once", e);
+                stream().end("the call ended before the handshake was sent", e);
             }
         }
 
@@ -308,7 +320,10 @@ final class OutgoingLink {
                 call().request(1);
             } else {
                 frame.release();
-                stream().end("the peer did not say who it is", null);
+                stream()
+                        .end(
+                                "the peer's first frame is not a handshake from the expected node",
+                                null);
             }
         }
 
@@ -316,14 +331,17 @@ final class OutgoingLink {
         public void onError(Throwable failure) {
             var status = Status.fromThrowable(failure);
             if (status.getCode() == Status.Code.FAILED_PRECONDITION) {
-                LOG.warn("node {} refuses replication: {}", peer.node(), status.getDescription());
+                LOG.warn(
+                        "Node {} rejected the replication stream: {}",
+                        peer.node(),
+                        status.getDescription());
             }
             stream().end("the connection failed", failure);
         }
 
         @Override
         public void onCompleted() {
-            stream().end("the peer ended it", null);
+            stream().end("the peer closed the stream", null);
         }
 
         @Override
@@ -354,7 +372,7 @@ final class OutgoingLink {
 
         @Override
         public void close() {
-            call().cancel("the stream was given up", null);
+            call().cancel("the replication stream was closed", null);
             channel.shutdownNow();
         }
     }

@@ -4,10 +4,11 @@ package dev.weir.broker.replication;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ReplicaMessage;
 
-/// A message and the partition that it is for.
+/// A replication message together with the partition that it belongs to.
 record PartitionMessage(TopicIdPartition partition, ReplicaMessage message) {
 
-    /// About what it holds in memory or in a mapped segment, in bytes.
+    /// Returns the approximate number of bytes that the message holds in memory or in a mapped
+    /// segment.
     int sizeBytes() {
         return switch (message) {
             case ReplicaMessage.Push push -> FrameWriter.MESSAGE_BYTES + push.batches().sizeBytes();
@@ -23,7 +24,7 @@ record PartitionMessage(TopicIdPartition partition, ReplicaMessage message) {
         };
     }
 
-    /// Gives back what it holds.
+    /// Releases the message's record batches, if it has any.
     void release() {
         if (message instanceof ReplicaMessage.Push push) {
             push.batches().release();

@@ -8,9 +8,10 @@ import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicReference;
 
-/// Batches as they came, in the memory of the frame that brought them.
+/// Record batches received from a leader, backed by the buffer of the network frame that carried
+/// them.
 ///
-/// **Threading:** any thread releases.
+/// May be released from any thread; only the first release has an effect.
 final class ReceivedBatches implements PushedBatches {
 
     private final ByteBuffer bytes;
@@ -20,7 +21,8 @@ final class ReceivedBatches implements PushedBatches {
         this.bytes = bytes;
     }
 
-    /// What to do when the bytes are given back. Before anybody else sees them.
+    /// Sets the action to run on release. Must be called before the batches are shared with other
+    /// threads.
     void onRelease(Runnable action) {
         onRelease.set(action);
     }

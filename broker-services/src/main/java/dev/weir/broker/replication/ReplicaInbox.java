@@ -5,19 +5,21 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
 
-/// Where messages of other nodes' replicas go.
+/// Receives replication messages and stream events from other nodes and passes them to the local
+/// partitions.
 ///
-/// **Threading:** any thread; nothing here blocks.
+/// Implementations must be thread-safe and must not block.
 public interface ReplicaInbox {
 
-    /// A message came. Those of one node and lane come in order, one at a time.
+    /// Delivers a message. Messages from the same node and lane are delivered in order, one at a
+    /// time.
     ///
-    /// @param message the inbox releases the bytes that it carries, once
+    /// @param message the inbox must release its batches exactly once
     void receive(
             int fromNode, ReplicationLane lane, TopicIdPartition partition, ReplicaMessage message);
 
-    /// The stream that the partition used with that node ended: messages may be lost. Only
-    /// enqueues.
+    /// Reports that the partition's stream with `node` ended, so messages may have been lost. Must
+    /// only enqueue the event.
     void linkBroken(int node, ReplicationLane lane, TopicIdPartition partition);
 
     /// Reports that a frame from the leader is arriving slowly on the stream that the partition

@@ -5,13 +5,13 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.List;
 
-/// One message of a stream: what several partitions have to say at the moment. An empty one says
-/// only that its sender lives.
+/// One gRPC message on a replication stream, which bundles the messages of several partitions. An
+/// empty frame is a heartbeat.
 ///
-/// @param hello in the first one of a direction, and no other
-/// @param messages in order
-/// @param heldBytes memory that its bytes stand in, in bytes; 0 for one that is to be sent
-/// @param isReceiving from a follower only: it is in the middle of a slow transfer of one frame
+/// @param hello the handshake; set only in the first frame of each direction
+/// @param messages the partitions' messages, in send order
+/// @param heldBytes the size of the buffer that backs a received frame; 0 for an outgoing frame
+/// @param isReceiving set only by a follower, while it is slowly receiving a single frame
 record ReplicationFrame(
         @Nullable ReplicationHandshake hello,
         List<PartitionMessage> messages,
@@ -29,7 +29,7 @@ record ReplicationFrame(
         return new ReplicationFrame(null, messages, 0, false);
     }
 
-    /// Gives back what its messages hold.
+    /// Releases the record batches of all messages.
     void release() {
         messages.forEach(PartitionMessage::release);
     }

@@ -5,13 +5,13 @@ import dev.weir.replica.core.ReplicationLane;
 
 import java.util.UUID;
 
-/// The first message of a stream, in both directions.
+/// The first message in each direction of a replication stream, which identifies the sending node.
 sealed interface ReplicationHandshake {
 
-    /// Version of the protocol that this build speaks.
+    /// The replication protocol version that this build implements.
     int PROTOCOL_VERSION = 1;
 
-    /// Says who wants to follow, and whom.
+    /// The follower's request, which identifies the follower and the node that it expects to reach.
     record OfFollower(
             int protocolVersion,
             UUID clusterId,
@@ -21,6 +21,6 @@ sealed interface ReplicationHandshake {
             int toNodeId)
             implements ReplicationHandshake {}
 
-    /// The answer.
+    /// The leader's response.
     record OfLeader(int nodeId, UUID incarnation) implements ReplicationHandshake {}
 }

@@ -6,10 +6,11 @@ import dev.weir.broker.net.NodeChannels;
 
 import io.grpc.MethodDescriptor;
 
-/// The one method of the service, with frames in place of the generated messages.
+/// Defines the `Replicate` gRPC method with custom marshallers, so that it carries
+/// [ReplicationFrame]s instead of the generated protobuf messages.
 final class ReplicationMethod {
 
-    /// Bytes that the transport takes before it says that it is busy: two frames.
+    /// The number of bytes that gRPC buffers before it reports the stream as not ready: two frames.
     static final int READY_BYTES = 1 << 20;
 
     static final MethodDescriptor<ReplicationFrame, ReplicationFrame> METHOD =

@@ -19,28 +19,29 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// One stream with another node, seen from either side, from its first byte to its end.
+/// One end of a bidirectional replication stream between two nodes, used on both the leader and the
+/// follower. It sends and receives frames, applies backpressure, and detects an unresponsive peer.
 ///
-/// It ends once, for whatever reason, and then tells every partition that used it. A peer that says
-/// nothing for [#MAX_IDLE_TICKS] ticks, or more by [LinkIdleTimeouts], is taken for dead; ticks
-/// that this process slept through count once, and those in which it did not listen do not count.
-/// Bytes of an incomplete frame are a sign of life. When a follower spends a whole tick receiving
-/// one frame, the partitions on both sides are notified, because their own timeouts would otherwise
-/// expire behind that frame.
+/// The stream ends at most once and then notifies every partition that used it. It is ended if
+/// nothing arrives for [#MAX_IDLE_TICKS] ticks, or for longer if [LinkIdleTimeouts] extends the
+/// timeout. Ticks missed during a pause of this process count as one, and ticks during which
+/// reading was suspended do not count. Bytes of an incomplete frame count as activity. When a
+/// follower spends a whole tick receiving one frame, the partitions on both sides are notified,
+/// because their own timeouts would otherwise expire behind that frame.
 ///
-/// **Threading:** inbound frames come one at a time; everything else on any thread.
+/// Thread-safe, but inbound frames must be delivered one at a time.
 final class ReplicationStream implements FrameOutbox.Owner {
 
-    /// Time between two ticks, in ms.
+    /// The interval between liveness checks, in milliseconds.
     static final int TICK_MS = 400;
 
     static final int MAX_IDLE_TICKS = 3;
 
-    /// Partitions that may have used one stream. Above it, after many topics came and went, it
-    /// begins anew.
+    /// The maximum number of partitions tracked for one stream. Deleted partitions are never
+    /// removed, so beyond this limit the stream is ended and reopened.
     private static final int MAX_PARTITIONS = 1_000_000;
 
-    /// Answers are sent after so many messages of a frame.
+    /// Buffered responses are flushed each time this many messages of a frame have been delivered.
     private static final int MAX_CORKED_MESSAGES = 16;
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationStream.class);
@@ -58,28 +59,25 @@ final class ReplicationStream implements FrameOutbox.Owner {
     private volatile boolean hasReceived;
     private int idleTicks;
 
-    /// The other end of a stream.
-    ///
-    /// @param node its node id
-    /// @param lane of the stream
+    /// Identifies a stream by the remote node's id and the lane.
     record Peer(int node, ReplicationLane lane) {}
 
-    /// What the two sides do differently.
+    /// The behavior that differs between the leader's and the follower's end of a stream.
     interface Role {
 
-        /// What this node does on the stream, for people.
+        /// Returns the name of this node's role, for logging.
         String name();
 
-        /// Whether this node is the follower on the stream.
+        /// Returns whether this node is the follower on the stream.
         boolean isFollower();
 
-        /// The connection that carries the stream.
+        /// Returns the activity tracker of the connection that carries the stream.
         ConnectionActivity connection();
 
-        /// The stream will end: it is no longer to be found.
+        /// Called when the stream starts to end, so that its owner can unregister it.
         void onEnd(ReplicationStream stream);
 
-        /// Ends the call. Nobody sends on it any more.
+        /// Closes the gRPC call. Called after the last send.
         void close();
     }
 
@@ -96,7 +94,7 @@ final class ReplicationStream implements FrameOutbox.Owner {
         this.progress = new TransferProgress(linkRole::connection);
     }
 
-    /// Both sides have said who they are: messages go out.
+    /// Marks the handshake as complete and starts sending messages.
     void onEstablished(UUID incarnation) {
         synchronized (this) {
             if (ended.get()) {
@@ -110,7 +108,7 @@ final class ReplicationStream implements FrameOutbox.Owner {
         context.waiters(peer).resumeAll();
     }
 
-    /// Whether both sides have said who they are.
+    /// Returns whether the handshake has completed.
     synchronized boolean isEstablished() {
         return peerIncarnation != null;
     }
@@ -119,22 +117,23 @@ final class ReplicationStream implements FrameOutbox.Owner {
         return peer;
     }
 
-    /// The peer's process; null before it said so.
+    /// Returns the peer's incarnation id, or null before the handshake completes.
     @Nullable UUID peerIncarnation() {
         return peerIncarnation;
     }
 
-    /// Sends, or drops and tells the partition.
+    /// Queues the message for sending. If the stream has ended or its queue is full, drops the
+    /// message and reports a broken link to the partition.
     void send(PartitionMessage message) {
         partitions.add(message.partition());
         if (outbox.offer(message)) {
             return;
         }
         if (ended.get()) {
-            // Perhaps it came too late to be among those who were told.
+            // The partition may have been added after end() notified the others.
             notifyLinkBroken(message.partition());
         } else {
-            end("more waits for it than may", null);
+            end("the send queue is full", null);
         }
     }
 
@@ -146,7 +145,8 @@ final class ReplicationStream implements FrameOutbox.Owner {
         outbox.drain();
     }
 
-    /// Takes a frame, and asks for the next one when there is room.
+    /// Delivers a received frame as soon as the memory budget admits it, then requests the next
+    /// one.
     void onFrame(ReplicationFrame frame) {
         hasReceived = true;
         if (frame.isReceiving()) {
@@ -161,10 +161,12 @@ final class ReplicationStream implements FrameOutbox.Owner {
         paused = true;
         switch (context.budget(peer.lane()).acquire(heldBytes, () -> resume(frame, heldBytes))) {
             case ADMITTED -> resume(frame, heldBytes);
-            case QUEUED -> LOG.debug("node {}: a frame waits for memory", peer.node());
+            case QUEUED ->
+                    LOG.debug(
+                            "A replication frame from node {} is waiting for memory", peer.node());
             case REJECTED -> {
                 frame.release();
-                end("no memory for its frames", null);
+                end("the memory budget for received frames is exhausted", null);
             }
         }
     }
@@ -196,10 +198,10 @@ final class ReplicationStream implements FrameOutbox.Owner {
                 }
             }
         } catch (RuntimeException | Error e) {
-            // Whatever was delivered is released by its receiver; a second release does nothing.
-            LOG.error("A message of node {} could not be taken", peer.node(), e);
+            // Receivers release the messages already delivered; a second release has no effect.
+            LOG.error("Failed to process a replication message from node {}", peer.node(), e);
             frame.release();
-            end("a message could not be taken", e);
+            end("a message could not be processed", e);
         } finally {
             cork.end();
         }
@@ -208,7 +210,7 @@ final class ReplicationStream implements FrameOutbox.Owner {
     private void deliver(PartitionMessage entry) {
         if (entry.message() instanceof ReplicaMessage.OpenSession open
                 && open.lane() != peer.lane()) {
-            end("a session came on the wrong lane", null);
+            end("the peer opened a session on the wrong lane", null);
             return;
         }
         partitions.add(entry.partition());
@@ -239,14 +241,17 @@ final class ReplicationStream implements FrameOutbox.Owner {
         return pushes;
     }
 
-    /// By the timer, one call at a time. A stream that cannot be watched over is given up: its
-    /// peer's silence would not be noticed.
+    /// Checks that the peer is alive. Called by the timer, never concurrently. If the check throws,
+    /// the stream is ended, because an unresponsive peer would otherwise go undetected.
     void tick() {
         try {
             checkLiveness();
         } catch (RuntimeException | Error e) {
-            LOG.error("The stream with node {} could not be watched over", peer.node(), e);
-            end("it could not be watched over", e);
+            LOG.error(
+                    "The liveness check of the replication stream with node {} failed",
+                    peer.node(),
+                    e);
+            end("the liveness check failed", e);
         }
     }
 
@@ -263,11 +268,11 @@ final class ReplicationStream implements FrameOutbox.Owner {
             }
         } else if (context.idleTimeouts()
                 .checkExpired(peer, isEstablished(), (long) ++idleTicks * TICK_MS)) {
-            end("silence for " + idleTicks * TICK_MS + " ms", null);
+            end("nothing was received for " + idleTicks * TICK_MS + " ms", null);
             return;
         }
         if (partitions.size() > MAX_PARTITIONS) {
-            end("too many partitions have used it", null);
+            end("the stream has been used by more than " + MAX_PARTITIONS + " partitions", null);
             return;
         }
         outbox.tick();
@@ -296,7 +301,7 @@ final class ReplicationStream implements FrameOutbox.Owner {
         linkRole.close();
     }
 
-    /// Ends the stream; only the first reason counts.
+    /// Ends the stream. Calls after the first have no effect.
     void end(String reason, @Nullable Throwable cause) {
         if (!ended.compareAndSet(false, true)) {
             return;
@@ -310,9 +315,9 @@ final class ReplicationStream implements FrameOutbox.Owner {
                     .addKeyValue("lane", peer.lane())
                     .addKeyValue("reason", reason)
                     .setCause(LOG.isDebugEnabled() ? cause : null)
-                    .log("replication stream ended");
+                    .log("Replication stream ended");
         } else {
-            LOG.debug("no replication stream with {}: {}", peer, reason, cause);
+            LOG.debug("Failed to establish a replication stream with {}: {}", peer, reason, cause);
         }
         linkRole.onEnd(this);
         outbox.end();

@@ -19,14 +19,14 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 
-/// All replication streams of a node: those that it opened to follow, and those that were opened to
-/// follow it.
+/// Carries replication messages between this node and the others. It manages the streams that this
+/// node opens to leaders and those that followers open to it.
 ///
-/// A message to a leader goes up the node's own stream to that node; one to a follower, down the
-/// stream that the follower's node opened. What cannot go is lost, which is harmless: either the
-/// partitions are told that the link broke, or they never had it.
+/// Streams are always opened by the follower's node and carry messages in both directions. A
+/// message that cannot be sent is dropped. This is safe, because the partition is either notified
+/// that the link broke or never had the link.
 ///
-/// **Threading:** any thread; nothing here blocks. [#close] before the channels and the listener.
+/// Thread-safe; never blocks. Call [#close] before closing the channels and the listener.
 public final class ReplicationTransport implements ReplicaLinks, AutoCloseable {
 
     private final LinkContext context;
@@ -37,10 +37,11 @@ public final class ReplicationTransport implements ReplicaLinks, AutoCloseable {
     private final Map<Integer, UUID> registered = new HashMap<>();
     private final OnDemandTask ticks;
 
-    /// @param self this process
-    /// @param inbox takes what comes
-    /// @param channels the way to other nodes
-    /// @param timer runs short tasks; an event loop will do
+    /// Creates a transport without streams.
+    ///
+    /// @param inbox receives incoming messages
+    /// @param channels opens connections to other nodes
+    /// @param timer runs only short tasks, so it may be an event loop
     public ReplicationTransport(
             NodeIdentity self,
             ReplicaInbox inbox,
@@ -54,29 +55,29 @@ public final class ReplicationTransport implements ReplicaLinks, AutoCloseable {
                 new OnDemandTask(
                         timer,
                         ReplicationStream.TICK_MS,
-                        "ticks of replication streams",
+                        "liveness checks of replication streams",
                         this::hasStreams,
                         this::tick);
         this.incoming = new IncomingLinkManager(context, ticks::wake);
     }
 
-    /// What the streams use of the node.
+    /// The memory budgets and metrics that all streams share.
     ///
-    /// @param budgets bytes of pushes that have come and are not written yet, for each lane: a
-    ///   refill must not take the room of the in-sync replicas
-    /// @param meters counts
+    /// @param budgets limits the bytes that have been received but not yet written. Each lane has
+    ///   its own budget, so that replicas that are catching up cannot starve in-sync replicas
     public record Resources(
             Map<ReplicationLane, MemoryBudget> budgets, ReplicationLinkMeters meters) {
 
         public Resources {
             budgets = Map.copyOf(budgets);
             if (budgets.size() != ReplicationLane.values().length) {
-                throw new IllegalArgumentException("a lane has no budget");
+                throw new IllegalArgumentException(
+                        "every replication lane must have a memory budget");
             }
         }
     }
 
-    /// To be served on the internal listener.
+    /// Returns the gRPC service to register on the internal listener.
     public ServerServiceDefinition service() {
         return incoming.service();
     }
@@ -107,7 +108,7 @@ public final class ReplicationTransport implements ReplicaLinks, AutoCloseable {
         }
         context.waiters(peer).await(resume);
         if (admits(peer)) {
-            // It opened before somebody waited.
+            // The stream became writable before the waiter was registered.
             context.waiters(peer).resumeAll();
         }
         return false;
@@ -118,10 +119,10 @@ public final class ReplicationTransport implements ReplicaLinks, AutoCloseable {
         return stream != null && stream.isWritable();
     }
 
-    /// Tells what the image says of the other nodes: streams to a former process or address of one,
-    /// or of a node that is gone, end.
+    /// Applies a change of broker registrations: ends the streams with nodes that restarted,
+    /// changed their address or were removed.
     ///
-    /// @param incarnations the registered process of each node
+    /// @param incarnations the registered incarnation id of each node, by node id
     public void updateIncarnations(Map<Integer, UUID> incarnations) {
         var changed = new HashMap<Integer, Optional<UUID>>();
         synchronized (registered) {
@@ -148,7 +149,7 @@ public final class ReplicationTransport implements ReplicaLinks, AutoCloseable {
                         stream.peer().node() == node
                                 && !Optional.ofNullable(stream.peerIncarnation())
                                         .equals(incarnation),
-                "the node has another process");
+                "the peer restarted or is no longer registered");
         var address = channels.address(node);
         outgoing.forEach(
                 (peer, link) -> {
@@ -156,14 +157,15 @@ public final class ReplicationTransport implements ReplicaLinks, AutoCloseable {
                         return;
                     }
                     if (address.isEmpty()) {
-                        link.end("the node is gone");
+                        link.end("the peer is no longer registered");
                     } else {
                         link.closeIfStale(address.get(), incarnation.orElse(null));
                     }
                 });
     }
 
-    /// Whether a node that this one follows was lost a moment ago, and is not there again.
+    /// Returns whether this node's in-sync stream to the leader `node` recently failed and has not
+    /// been reestablished.
     public boolean isDisconnected(int node) {
         var link = outgoing.get(new ReplicationStream.Peer(node, ReplicationLane.IN_SYNC));
         return link != null && link.isDisconnected();
@@ -173,7 +175,7 @@ public final class ReplicationTransport implements ReplicaLinks, AutoCloseable {
     public void close() {
         context.closed().set(true);
         ticks.stop();
-        outgoing.values().forEach(link -> link.end("this node stops"));
+        outgoing.values().forEach(link -> link.end("this node is shutting down"));
         incoming.close();
     }
 

@@ -4,23 +4,25 @@ package dev.weir.broker.replication;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Those who wait until pushes to a node may go out on a lane again. Outlives the streams.
+/// Holds the callbacks that wait for the replication stream to a follower to become writable again
+/// after backpressure. There is one instance per node and lane, and it outlives individual streams.
 ///
-/// **Threading:** any thread. Waiters run outside of the lock, on the thread that opens the gate.
+/// Each replica has at most one waiter per follower, because it does not register again until it
+/// has been resumed.
 ///
-/// **Bound:** one waiter a feed: who waits does not ask again before it was let go.
+/// Thread-safe. Callbacks run outside the lock, on the thread that calls [#resumeAll].
 final class WritabilityWaiters {
 
     private final List<Runnable> waiters = new ArrayList<>();
 
-    /// Waits for the next [#resumeAll].
+    /// Registers `resume` to run on the next [#resumeAll].
     void await(Runnable resume) {
         synchronized (waiters) {
             waiters.add(resume);
         }
     }
 
-    /// Lets everybody go.
+    /// Removes and runs all registered callbacks.
     void resumeAll() {
         Runnable[] resumed;
         synchronized (waiters) {

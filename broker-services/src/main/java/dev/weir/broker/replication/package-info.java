@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The streams that carry replication between nodes.
+/// The gRPC streams that carry replication traffic between nodes.
 ///
 /// ```
 ///   follower's node                                        leader's node
@@ -8,12 +8,16 @@
 ///                             ◀── ToFollower, pushes ────
 /// ```
 ///
-/// One stream for each (follower's node, leader's node, lane), each on a connection of its own; all
-/// partitions share it. Nothing here knows a rule of replication: messages may be lost whenever a
-/// bound is hit, because a broken link ends every session on it, and sessions begin anew.
+/// There is one stream for each follower node, leader node and lane, on its own connection and
+/// shared by all partitions. The two lanes separate in-sync replicas from those that are catching
+/// up.
 ///
-/// Owns the streams, their outboxes and the bytes in them. Must not see logs, images or services of
-/// `weir.v1`.
+/// This package is only a transport and implements no replication rules. It may drop messages
+/// whenever a limit is reached, because a broken link ends every replication session on it and the
+/// sessions then restart.
+///
+/// It owns the streams, their outboxes and the bytes in them. It must not depend on logs, metadata
+/// images or the `weir.v1` services.
 @NullMarked
 package dev.weir.broker.replication;
 

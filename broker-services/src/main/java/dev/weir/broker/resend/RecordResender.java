@@ -49,7 +49,7 @@ public final class RecordResender implements AutoCloseable {
     /// A step that has made progress stops reading after this time.
     private static final long STEP_MS = 1_000;
 
-    /// For the first record of a step to arrive, and for a record to be acknowledged.
+    /// The timeout for reading the first record of a step, and for each acknowledgement.
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
     private static final Duration POLL = Duration.ofMillis(100);
@@ -59,6 +59,8 @@ public final class RecordResender implements AutoCloseable {
     /// Created on first use and shared by all steps, so that they take only one producer id.
     private @Nullable Producer producer;
 
+    /// The range of a partition to scan, and where to send the matching records.
+    ///
     /// @param fromOffset inclusive
     /// @param endOffset exclusive; at most the partition's high watermark
     /// @param target the topic to send to; null only counts the matches
@@ -69,7 +71,7 @@ public final class RecordResender implements AutoCloseable {
             RecordSearchFilter filter,
             @Nullable String target) {}
 
-    /// @param client is not closed by [#close]
+    /// Creates a resender. [#close] does not close `client`.
     public RecordResender(WeirClient client) {
         this.client = client;
     }
@@ -197,7 +199,7 @@ public final class RecordResender implements AutoCloseable {
                     }
                 }
             }
-            // Passes offsets without records: those of control batches, or compacted away.
+            // Skips offsets that have no records: control batches and gaps left by compaction.
             advanceTo(reader.position(request.source).orElse(nextOffset));
         }
 

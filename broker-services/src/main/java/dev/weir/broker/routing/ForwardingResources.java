@@ -9,13 +9,14 @@ import dev.weir.mailbox.StreamTimer;
 
 import java.util.function.Function;
 
-/// What the calls and streams of a node share that are carried to other nodes.
+/// The dependencies shared by all requests and streams that this node forwards to partition leaders
+/// on other nodes.
 ///
-/// @param nodeId this node
-/// @param leaders who leads a partition, by the node's newest image
-/// @param peers connections to other nodes
-/// @param timers looks at the image again while something waits for a leader
-/// @param fetchMemory bounds the records that were fetched from other nodes and not passed on yet
+/// @param nodeId the id of this node
+/// @param leaders looks up a partition's leader in the latest metadata image
+/// @param peers the connections to other nodes
+/// @param timers schedules leader lookups while a request waits for a leader
+/// @param fetchMemory limits the records fetched from other nodes and not yet sent to clients
 public record ForwardingResources(
         int nodeId,
         Function<TopicIdPartition, Leadership> leaders,

@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// A [UpstreamProduceStream] over the connection to the node.
+/// Forwards produced batches to a leader on another node over a gRPC produce stream.
 ///
-/// Nothing is given to it before the connection takes messages: what is not sent is known not to be
-/// stored.
+/// A batch is handed to gRPC only when the connection is ready, so a batch that was not sent is
+/// known not to be stored.
 final class GrpcUpstreamProduceStream
         implements UpstreamProduceStream, ClientResponseObserver<ProduceRequest, ProduceResponse> {
 
@@ -54,7 +54,8 @@ final class GrpcUpstreamProduceStream
                         ? stub
                         : stub.withDeadlineAfter(
                                 caller.deadlineMs() - StreamTimer.nowMs(), TimeUnit.MILLISECONDS);
-        // In a context of its own: the end of the call that this thread serves must not end it.
+        // Use the root context, so that cancellation of the current thread's call does not cancel
+        // this one.
         Context.ROOT.run(() -> bounded.produce(upstream));
         return upstream;
     }
@@ -93,7 +94,8 @@ final class GrpcUpstreamProduceStream
                 .build();
     }
 
-    /// Who wants no answer gets none; this node needs one, to know when to forget the batch.
+    /// Converts `acks`, raising `NONE` to `LEADER`: this node needs a response to release the batch
+    /// even if the client does not.
     private static dev.weir.api.v1.Acks acks(Acks acks) {
         return switch (acks) {
             case ALL -> dev.weir.api.v1.Acks.ACKS_ALL;
@@ -109,7 +111,7 @@ final class GrpcUpstreamProduceStream
             if (isDrained) {
                 stream.onCompleted();
             } else {
-                stream.cancel("the sender is gone", null);
+                stream.cancel("the forwarded produce session ended", null);
             }
         }
     }
@@ -147,7 +149,7 @@ final class GrpcUpstreamProduceStream
                         : ProduceReceipt.NO_TIMESTAMP);
     }
 
-    /// A level that only a newer node knows is at least the weakest.
+    /// Converts a durability level. A level known only to newer nodes is treated as the weakest.
     private static Durability durability(dev.weir.api.v1.Durability level) {
         return switch (level) {
             case DURABILITY_FSYNC -> Durability.FSYNC;
@@ -163,6 +165,7 @@ final class GrpcUpstreamProduceStream
 
     @Override
     public void onCompleted() {
-        listener.onEnded(this, new IllegalStateException("the node ended the stream"));
+        listener.onEnded(
+                this, new IllegalStateException("the leader closed the forwarded produce stream"));
     }
 }

@@ -31,33 +31,34 @@ import org.jspecify.annotations.Nullable;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
-/// One question to the leader of a partition, here or on another node, asked again through changes
-/// of leader by the rules of [LeaderRetryPolicy]. Reading changes nothing, so it may be asked any
+/// Sends one read-only request to the leader of a partition, on this node or another, and retries
+/// it across leader changes according to [LeaderRetryPolicy]. The request may be executed any
 /// number of times.
 ///
-/// **Threading:** turns, on the thread that brings an event.
+/// Thread-safe. Events are processed serially, on the threads that report them.
 ///
-/// @param <A> the answer
+/// @param <A> the response type
 public final class LeaderCall<A> {
 
-    /// The question, in the two ways it can be asked.
+    /// A request that can be executed on a local replica or sent to a remote leader.
     public interface Query<A> {
 
-        /// Asks a replica here, and answers the caller.
+        /// Executes the request on a local replica and responds to the caller.
         ///
-        /// @param call told instead when it is refused
-        /// @throws ApiException what is wrong with the question
+        /// @param call must be notified through [LeaderCall#onLocalRejection] if the replica
+        ///   rejects the request
+        /// @throws ApiException if the request is invalid
         void executeLocal(Partition replica, LeaderCall<A> call);
 
-        /// Asks another node.
+        /// Sends the request to another node.
         ///
-        /// @param leader marks what goes over it as forwarded, and sets its deadline
+        /// @param leader a channel that marks calls as forwarded and sets their deadline
         void executeRemote(Channel leader, StreamObserver<A> observer);
 
-        /// Answers the caller with what another node said.
+        /// Passes the remote leader's response to the caller.
         void onResponse(A response);
 
-        /// There is no answer.
+        /// Fails the request with `error`. It is not retried.
         void onRejected(ApiError error);
     }
 
@@ -72,10 +73,10 @@ public final class LeaderCall<A> {
     private @Nullable ApiError lastError;
     private boolean isEnded;
 
-    /// What is asked about, and for how long.
+    /// The partition that a call addresses, with the caller's identity and deadline.
     ///
-    /// @param errors words refusals
-    /// @param deadlineMs monotonic
+    /// @param errors builds the errors for this partition
+    /// @param deadlineMs the deadline, in monotonic milliseconds
     public record Target(
             Principal principal,
             TopicIdPartition partition,
@@ -93,17 +94,17 @@ public final class LeaderCall<A> {
         this.query = query;
     }
 
-    /// Asks.
+    /// Starts the first attempt.
     public void start() {
         executor.run(this::poll);
     }
 
-    /// The replica here that was asked refused.
+    /// Reports that the local replica rejected the request. Leadership errors are retried.
     public void onLocalRejection(ApiError error) {
         executor.run(() -> handleRejection(error));
     }
 
-    /// The caller went away.
+    /// Cancels the call without responding.
     public void cancel() {
         executor.run(this::end);
     }
@@ -162,7 +163,8 @@ public final class LeaderCall<A> {
         }
     }
 
-    /// No look at the image meanwhile: a replica here hears of it as soon as this call would.
+    /// Executes the query locally. No leader check is scheduled, because the local replica learns
+    /// of a leader change as early as this call would.
     private void sendLocal(Partition replica) {
         try {
             query.executeLocal(replica, this);
@@ -180,7 +182,8 @@ public final class LeaderCall<A> {
         var observer = new ResponseObserver();
         activeCall = observer;
         schedulePoll(LeaderRetryPolicy.LEADER_CHECK_INTERVAL_MS);
-        // In a context of its own: the end of the call that this thread serves must not end it.
+        // Use a separate context, so that cancellation of the current thread's call does not cancel
+        // this one.
         observer.context.run(() -> query.executeRemote(leader, observer));
     }
 
@@ -212,9 +215,7 @@ public final class LeaderCall<A> {
         }
     }
 
-    /// Sets what is left of a call's time.
-    ///
-    /// @param deadlineMs monotonic
+    /// Applies a deadline, in monotonic milliseconds, to outgoing calls.
     private record DeadlineInterceptor(long deadlineMs) implements ClientInterceptor {
 
         @Override
@@ -226,7 +227,7 @@ public final class LeaderCall<A> {
         }
     }
 
-    /// Another node's answer; ignored once the question has left it.
+    /// Receives the response to one remote attempt. Ignores it if the attempt has been abandoned.
     private final class ResponseObserver implements StreamObserver<A> {
 
         private final Context.CancellableContext context = Context.ROOT.withCancellation();
@@ -244,7 +245,8 @@ public final class LeaderCall<A> {
         public void onNext(A response) {
             runIfActive(
                     () -> {
-                        // Not left: to cancel the call would be to cancel its answer.
+                        // Cleared first, so that end() does not cancel the call that delivers this
+                        // response.
                         activeCall = null;
                         end();
                         query.onResponse(response);
@@ -267,7 +269,7 @@ public final class LeaderCall<A> {
 
         @Override
         public void onCompleted() {
-            // The answer came before.
+            // onNext has already handled the response.
         }
     }
 }

@@ -8,12 +8,14 @@ import java.util.EnumSet;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/// What the refusals of a node that was taken for the leader mean to who asked. Stateless.
+/// Classifies the errors returned by a presumed partition leader, so that a forwarding node can
+/// decide whether to retry.
 public final class LeaderErrors {
 
     private static final Pattern EPOCH = Pattern.compile("[0-9]{1,9}");
 
-    /// Nothing was stored or read, because the node does not lead, or not yet, or not any more.
+    /// The errors which mean that nothing was stored or read because the node is not currently the
+    /// leader.
     private static final Set<ErrorReason> LEADERSHIP_ERRORS =
             EnumSet.of(
                     ErrorReason.NOT_LEADER,
@@ -23,7 +25,8 @@ public final class LeaderErrors {
                     ErrorReason.NOT_COORDINATOR,
                     ErrorReason.NODE_NOT_READY,
                     ErrorReason.NODE_STOPPING,
-                    // Its image is older than this node's, or this node's will soon say so too.
+                    // One of the two nodes has stale metadata. If the topic was deleted, this node
+                    // will soon see that too.
                     ErrorReason.UNKNOWN_TOPIC_ID,
                     ErrorReason.UNKNOWN_TOPIC_OR_PARTITION);
 
@@ -32,17 +35,18 @@ public final class LeaderErrors {
 
     private LeaderErrors() {}
 
-    /// Whether another node, or the same one a little later, will do what was refused.
+    /// Returns whether a retry may succeed on another node, or later on the same node.
     public static boolean isLeadershipError(ErrorReason reason) {
         return LEADERSHIP_ERRORS.contains(reason);
     }
 
-    /// Whether a batch was refused because of what came before it, or did not.
+    /// Returns whether a batch was rejected because its sequence number does not follow the
+    /// producer's previous batch.
     public static boolean isSequenceGap(ErrorReason reason) {
         return SEQUENCE_GAP_ERRORS.contains(reason);
     }
 
-    /// The leader epoch that a refusal names; -1: none.
+    /// Returns the leader epoch in a leadership error, or -1 if there is none.
     public static int epoch(ApiError error) {
         var epoch = error.metadata().getOrDefault("epoch", "");
         return isLeadershipError(error.reason()) && EPOCH.matcher(epoch).matches()

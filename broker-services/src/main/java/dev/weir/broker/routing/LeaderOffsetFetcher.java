@@ -12,16 +12,16 @@ import dev.weir.replica.storage.PartitionRegistry;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 
-/// Asks partitions' leaders which offset is meant, and where their logs begin and end.
+/// Looks up an offset at a partition's leader, like Kafka's ListOffsets. The result includes the
+/// log start offset and the high watermark.
 ///
-/// @param forwarding ways to other nodes
-/// @param partitions the node's replicas
+/// @param partitions the replicas on this node
 public record LeaderOffsetFetcher(ForwardingResources forwarding, PartitionRegistry partitions) {
 
-    /// Asks one leader, here or on another node, until the subject's deadline.
+    /// Queries the leader, on this node or another, retrying until the target's deadline.
     ///
-    /// @param onResponse told the answer, once
-    /// @param onRejected told why there is none, instead
+    /// @param onResponse called once on success
+    /// @param onRejected called once on failure
     public void fetch(
             OffsetQuery query,
             LeaderCall.Target target,

@@ -12,13 +12,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/// A question that a room answers itself where its node leads, and that goes to another node
-/// otherwise.
+/// A request for a partition's leader, defined by one function for a local leader and one for a
+/// remote leader. [LeaderCall] executes it, and the response completes a future.
 ///
-/// @param local asks this node's replica and completes the answer; given who hears instead that it
-///   cannot be had here
-/// @param remote asks another node
-/// @param result fails with an [ApiException] when nobody answers
+/// @param local executes the request on the local replica and completes `result`, or passes an
+///   error to its second argument
+/// @param remote sends the request to another node
+/// @param result fails with an [ApiException] if the request is rejected or no leader responds
 public record LeaderQuery<A>(
         BiConsumer<Partition, Consumer<ApiError>> local,
         RemoteQuery<A> remote,

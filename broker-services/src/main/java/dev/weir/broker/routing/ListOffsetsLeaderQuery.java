@@ -16,14 +16,18 @@ import io.grpc.stub.StreamObserver;
 
 import java.util.function.Consumer;
 
-/// Which offset a position of a partition stands for, and where its log begins and ends.
+/// A ListOffsets request for a partition's leader. Resolves earliest, latest or a timestamp to an
+/// offset, and also returns the log start offset and the high watermark.
 public final class ListOffsetsLeaderQuery extends LocalReplicaQuery<ListOffsetsResponse> {
 
     private final ListOffsetsRequest request;
     private final PartitionErrors errors;
     private final OffsetQuery query;
 
-    /// @throws ApiException if the request has no position that can be asked for
+    /// Creates the query.
+    ///
+    /// @throws ApiException `INVALID_REQUEST` if the position is not earliest, latest or a
+    ///   timestamp
     public ListOffsetsLeaderQuery(
             ListOffsetsRequest request,
             PartitionErrors errors,

@@ -7,27 +7,31 @@ import dev.weir.replica.Partition;
 
 import java.util.function.Consumer;
 
-/// A question that a replica of this node can answer itself.
+/// The base class of requests for a partition's leader that report their outcome through callbacks.
+/// A subclass can be executed directly on a local replica, or by a [LeaderCall], which adds
+/// forwarding and retries.
 ///
-/// @param <A> the answer
+/// @param <A> the response type
 public abstract class LocalReplicaQuery<A> implements LeaderCall.Query<A> {
 
     private final Consumer<A> responseHandler;
     private final Consumer<ApiError> rejectionHandler;
 
-    /// @param responseHandler told the answer, once
-    /// @param rejectionHandler told why there is none, instead
+    /// Creates the query.
+    ///
+    /// @param responseHandler called once on success
+    /// @param rejectionHandler called once on failure
     public LocalReplicaQuery(Consumer<A> responseHandler, Consumer<ApiError> rejectionHandler) {
         this.responseHandler = responseHandler;
         this.rejectionHandler = rejectionHandler;
     }
 
-    /// Asks a replica here.
+    /// Executes the request on a local replica.
     ///
-    /// @param onError told instead of the caller when there is no answer
+    /// @param onError called instead of the handlers if the replica rejects the request
     public abstract void execute(Partition replica, Consumer<ApiError> onError);
 
-    /// The caller went away.
+    /// Called when the client cancels the request. Does nothing by default.
     public void cancel() {}
 
     @Override

@@ -18,18 +18,17 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Where partitions begin and end now, by their leaders' word.
+/// Fetches the current log start offset and high watermark of partitions from their leaders.
 ///
-/// @param forwarding ways to other nodes
-/// @param partitions the node's replicas
+/// @param partitions the replicas on this node
 public record LogBoundsFetcher(ForwardingResources forwarding, PartitionRegistry partitions) {
 
-    /// How long leaders may take.
     private static final long TIMEOUT_MS = 2_000;
 
-    /// Asks each partition's leader.
+    /// Queries the leaders of the partitions in parallel.
     ///
-    /// @return without those of which nobody told in time
+    /// @return the bounds by partition, omitting partitions whose query failed or took more than
+    ///   two seconds
     public CompletableFuture<Map<TopicIdPartition, LogBounds>> fetch(
             Collection<TopicIdPartition> requested, Principal principal) {
         long deadlineMs = StreamTimer.nowMs() + TIMEOUT_MS;

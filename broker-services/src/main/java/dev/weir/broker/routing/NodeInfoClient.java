@@ -28,13 +28,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// Asks other nodes about themselves. Once a minute all, for their clocks: for this node's
-/// [ClockMonitor].
+/// Requests server information from other nodes. Also polls all of them once a minute, so that
+/// [ClockMonitor] can detect clock skew.
 ///
-/// **Threading:** any thread; never blocks.
+/// Thread-safe; never blocks.
 public final class NodeInfoClient {
 
-    /// How long a node may take.
     private static final long TIMEOUT_MS = 2_000;
 
     private static final long INITIAL_DELAY_MS = 5_000;
@@ -51,12 +50,12 @@ public final class NodeInfoClient {
         this.clock = clock;
     }
 
-    /// What a node said.
+    /// A node's server information and the time at which it was taken.
     ///
-    /// @param atMs monotonic, of this node: when it said it
+    /// @param atMs the estimated time of the response's creation, on this node's monotonic clock
     public record NodeResponse(GetServerInfoResponse info, long atMs) {}
 
-    /// Compares clocks from now on, until the timers are closed.
+    /// Starts the periodic clock comparison, which runs until the timers are closed.
     public void start() {
         var _ = forwarding.timers().schedule(INITIAL_DELAY_MS, this::compareClocks);
     }
@@ -66,9 +65,9 @@ public final class NodeInfoClient {
         var _ = query(Principal.ANONYMOUS);
     }
 
-    /// Asks all others that serve.
+    /// Requests server information from all other unfenced nodes.
     ///
-    /// @return by node; those that did not answer in time are missing
+    /// @return the responses by node id, omitting nodes that did not respond in time
     public CompletableFuture<Map<Integer, NodeResponse>> query(Principal principal) {
         var pending = new TreeMap<Integer, CompletableFuture<Optional<NodeResponse>>>();
         for (var broker : image.get().brokers().all()) {
@@ -98,17 +97,18 @@ public final class NodeInfoClient {
                         MetadataServiceGrpc.newStub(node)
                                 .getServerInfo(GetServerInfoRequest.getDefaultInstance(), response),
                 (GetServerInfoResponse info) -> {
-                    // It looked at its clock somewhere between the question and now.
+                    // The peer read its clock between the request and the response; assume the
+                    // midpoint.
                     long atMs = (sentMs + StreamTimer.nowMs()) / 2;
                     clock.onPeerTime(broker.nodeId(), info.getTimeMs(), atMs);
                     return new NodeResponse(info, atMs);
                 });
     }
 
-    /// Asks one node.
+    /// Sends a request to one node.
     ///
-    /// @param mapper what an answer stands for
-    /// @return empty if it does not answer in two seconds
+    /// @param mapper converts the response
+    /// @return empty if the call fails or the node does not respond within two seconds
     public <Q, A> CompletableFuture<Optional<A>> query(
             int nodeId, Principal principal, RemoteQuery<Q> remoteQuery, Function<Q, A> mapper) {
         var observer = new ResponseObserver<Q, A>(mapper, new CompletableFuture<>());
@@ -121,7 +121,8 @@ public final class NodeInfoClient {
                             channel.get(),
                             ForwardingHeaders.interceptor(principal),
                             new TimeoutInterceptor());
-            // In a context of its own: the end of the call that this thread serves must not end it.
+            // Use the root context, so that cancellation of the current thread's call does not
+            // cancel this one.
             Context.ROOT.run(() -> remoteQuery.send(node, observer));
         }
         return observer.answer;
@@ -153,7 +154,7 @@ public final class NodeInfoClient {
 
         @Override
         public void onCompleted() {
-            // The answer came before.
+            // onNext has already handled the response.
         }
     }
 }

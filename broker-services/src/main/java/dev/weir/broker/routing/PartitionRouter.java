@@ -27,10 +27,10 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Supplier;
 
-/// Finds what a request names: the topic in the image, by name or id, and its partition on this
-/// node.
+/// Resolves the topic and partition of a request: looks up the topic by name or id, checks
+/// authorization, and finds the local replica or the current leader.
 ///
-/// **Threading:** any thread; never blocks.
+/// Thread-safe; never blocks.
 public final class PartitionRouter {
 
     private final int nodeId;
@@ -38,9 +38,11 @@ public final class PartitionRouter {
     private final PartitionRegistry partitions;
     private final AccessControl access;
 
-    /// @param nodeId this node
-    /// @param image the node's newest image
-    /// @param partitions the node's replicas
+    /// Creates a router.
+    ///
+    /// @param nodeId the id of this node
+    /// @param image supplies the latest metadata image
+    /// @param partitions the replicas on this node
     public PartitionRouter(
             int nodeId,
             Supplier<ClusterImage> image,
@@ -52,21 +54,22 @@ public final class PartitionRouter {
         this.access = access;
     }
 
-    /// The node's replicas.
+    /// Returns the replicas on this node.
     public PartitionRegistry partitions() {
         return partitions;
     }
 
-    /// The topic that a request names, if the caller may do this to it.
+    /// Returns the topic for `key` if the caller is authorized to perform `operation` on it.
     ///
-    /// @throws ApiException as [AccessControl#resolveTopic]
+    /// @throws ApiException see [AccessControl#resolveTopic]
     public TopicImage topic(TopicKey key, RequestContext caller, Operation operation) {
         return access.resolveTopic(image.get(), key, caller, operation);
     }
 
-    /// The number of a partition that the topic has.
+    /// Checks that the topic has the given partition, and returns its number.
     ///
-    /// @throws ApiException `INVALID_REQUEST`, `UNKNOWN_TOPIC_OR_PARTITION`
+    /// @throws ApiException `INVALID_REQUEST` if the number is negative,
+    ///   `UNKNOWN_TOPIC_OR_PARTITION` if it is too large
     public static int partition(TopicImage topic, int partition) {
         if (partition < 0) {
             throw new ApiException(
@@ -86,10 +89,10 @@ public final class PartitionRouter {
         return partition;
     }
 
-    /// This node's replica of a partition that exists.
+    /// Returns this node's replica of an existing partition.
     ///
-    /// @param requestEpoch leader epoch that the caller named, for the wording of refusals
-    /// @throws ApiException `NOT_LEADER`, `NO_LEADER`
+    /// @param requestEpoch the leader epoch in the request, used only in error messages
+    /// @throws ApiException `NOT_LEADER` or `NO_LEADER` if this node has no replica
     public Partition replica(TopicImage topic, int partition, OptionalInt requestEpoch) {
         var replica = partitions.find(new TopicIdPartition(topic.topicId(), partition));
         if (replica.isPresent()) {
@@ -98,7 +101,7 @@ public final class PartitionRouter {
         var state = topic.partitions().get(partition);
         var errors = new PartitionErrors(topic.name(), partition, requestEpoch);
         int leader = state.leader().orElse(PartitionAssignment.NO_LEADER);
-        // Where the image names this node, the log is still being opened.
+        // If the metadata names this node as the leader, the log is still being opened.
         boolean hasNoLeader = leader == PartitionAssignment.NO_LEADER || leader == nodeId;
         throw new ApiException(
                 hasNoLeader
@@ -106,9 +109,10 @@ public final class PartitionRouter {
                         : errors.notLeader(new NotLeaderHint(leader, state.leaderEpoch())));
     }
 
-    /// This node's replica of a partition that existed a moment ago.
+    /// Returns this node's replica of a partition that was resolved earlier.
     ///
-    /// @throws ApiException `NOT_LEADER`, `NO_LEADER`, `UNKNOWN_TOPIC_ID`
+    /// @throws ApiException `NOT_LEADER` or `NO_LEADER` if this node has no replica,
+    ///   `UNKNOWN_TOPIC_ID` if the topic has since been deleted
     public Partition replica(TopicIdPartition id, OptionalInt requestEpoch) {
         var topic =
                 image.get()
@@ -118,7 +122,8 @@ public final class PartitionRouter {
         return replica(topic, id.partition(), requestEpoch);
     }
 
-    /// Who answers for a partition.
+    /// Returns the node that serves the partition according to the latest metadata. For a
+    /// leaderless partition, that is this node if it has the only replica or the only ISR member.
     public Leadership leader(TopicIdPartition id) {
         var topic = image.get().topics().topic(id.topicId()).orElse(null);
         if (topic == null || id.partition() >= topic.partitions().size()) {
@@ -133,31 +138,33 @@ public final class PartitionRouter {
                 : new Leadership.NoLeader(state.leaderEpoch());
     }
 
-    /// Whether the replica here leads, or nobody does and it is the only one that could: it knows
-    /// best why it does not, and may still be read.
+    /// Returns whether this node is the leader, or the only candidate for a leaderless partition.
+    /// In the second case the local replica can give the most precise error and may still be
+    /// readable.
     private boolean isServedLocally(PartitionState state) {
         return state.leader().isPresent()
                 ? state.leader().getAsInt() == nodeId
                 : state.replicas().equals(List.of(nodeId)) || state.isr().equals(List.of(nodeId));
     }
 
-    /// This node's replica, where it is the one to answer.
+    /// Returns the local replica if this node serves the partition, as defined by [#leader].
     public Optional<Partition> leadingReplica(TopicImage topic, TopicIdPartition id) {
         return isServedLocally(topic.partitions().get(id.partition()))
                 ? partitions.find(id)
                 : Optional.empty();
     }
 
-    /// Who serves a reader in that rack from nearer by than this node, which leads.
+    /// Returns an in-sync follower in the consumer's rack (KIP-392), or empty if this node should
+    /// serve the consumer itself.
     ///
-    /// @param rack empty: the reader did not say
+    /// @param rack the consumer's rack; empty if it did not send one
     public Optional<BrokerState> preferredReadReplica(TopicIdPartition id, String rack) {
         return rack.isEmpty()
                 ? Optional.empty()
                 : ReplicaSelector.find(image.get(), id, nodeId, rack);
     }
 
-    /// Whether this node has a replica that leads.
+    /// Returns whether this node's replica is currently the leader.
     public boolean isLeader(TopicImage topic, int partition) {
         return partitions
                 .find(new TopicIdPartition(topic.topicId(), partition))

@@ -4,10 +4,10 @@ package dev.weir.broker.routing;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.ListOffsetsOutcome;
 
-/// What a replica says of its log whenever it is read.
+/// The readable offset range and leader epoch that a replica reports with every read.
 ///
-/// @param highWatermark exclusive end of what may be read
-/// @param logStartOffset inclusive start of what is still there
+/// @param highWatermark the end of the readable range, exclusive
+/// @param logStartOffset the start of the readable range, inclusive
 public record ReadBounds(long highWatermark, long logStartOffset, int leaderEpoch) {
 
     public static ReadBounds of(FetchOutcome.Data data) {

@@ -3,12 +3,13 @@ package dev.weir.broker.routing;
 
 import dev.weir.replica.core.OffsetQuery;
 
-/// Where reading begins.
+/// The position at which a consumer starts reading a partition: an explicit offset, or one that the
+/// leader looks up.
 public sealed interface ReadStart {
 
-    /// At an offset that the log must have.
+    /// An explicit offset, which must be within the log.
     record At(long offset) implements ReadStart {}
 
-    /// At the offset that the leader finds.
+    /// The offset that the leader finds for `query`.
     record Lookup(OffsetQuery query) implements ReadStart {}
 }

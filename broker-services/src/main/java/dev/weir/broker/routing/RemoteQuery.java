@@ -4,15 +4,15 @@ package dev.weir.broker.routing;
 import io.grpc.Channel;
 import io.grpc.stub.StreamObserver;
 
-/// A question as another node is asked it. A room is given one and hands it on: what it is on the
-/// wire is no matter of the room's.
+/// A function that sends one gRPC request to another node. It lets a service forward a request
+/// without depending on its wire format.
 ///
-/// @param <A> the answer
+/// @param <A> the response type
 @FunctionalInterface
 public interface RemoteQuery<A> {
 
-    /// Asks.
+    /// Sends the request and passes the response to `observer`.
     ///
-    /// @param node marks what goes over it as forwarded, and sets its deadline
+    /// @param node a channel that marks calls as forwarded and sets their deadline
     void send(Channel node, StreamObserver<A> observer);
 }

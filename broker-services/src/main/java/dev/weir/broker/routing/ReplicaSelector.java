@@ -9,17 +9,18 @@ import dev.weir.metadata.record.PartitionState;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/// Finds who serves a reader from nearer by than the partition's leader. Stateless.
+/// Selects a preferred read replica in the consumer's rack, for fetching from followers (KIP-392).
 final class ReplicaSelector {
 
     private ReplicaSelector() {}
 
-    /// The first in-sync replica that runs in the reader's rack. The order of replicas differs from
-    /// partition to partition, which spreads the readers.
+    /// Returns the node of the first in-sync replica in the consumer's rack. Replica order differs
+    /// between partitions, which spreads the load.
     ///
-    /// @param nodeId the node that serves now
-    /// @param rack where the reader runs
-    /// @return empty if this node is as near, or does not lead by this image
+    /// @param nodeId the id of this node
+    /// @param rack the consumer's rack
+    /// @return empty if this node is in that rack or is not the leader in `image`, or if no replica
+    ///   qualifies
     static Optional<BrokerState> find(
             ClusterImage image, TopicIdPartition partition, int nodeId, String rack) {
         if (image.brokers().broker(nodeId).filter(broker -> runsIn(rack, broker)).isPresent()) {

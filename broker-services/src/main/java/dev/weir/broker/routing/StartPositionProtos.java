@@ -6,13 +6,15 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.replica.core.OffsetQuery;
 
-/// Start positions as they are written on the wire.
+/// Converts a consumer's start position between [ReadStart] and its protobuf form.
 public final class StartPositionProtos {
 
     private StartPositionProtos() {}
 
-    /// @param field named if there is no position
-    /// @throws ApiException `INVALID_REQUEST` if there is none
+    /// Converts a protobuf start position.
+    ///
+    /// @param field the field name to use in the error
+    /// @throws ApiException `INVALID_REQUEST` if no position is set
     public static ReadStart fromProto(String field, StartPosition position) {
         return switch (position.getPositionCase()) {
             case EARLIEST -> new ReadStart.Lookup(new OffsetQuery.Earliest());
@@ -40,8 +42,9 @@ public final class StartPositionProtos {
         };
     }
 
-    /// Asked at the leader only.
+    /// Returns the error for queries that are only run on a local leader and have no protobuf form.
     private static IllegalArgumentException invalidStart(OffsetQuery query) {
-        return new IllegalArgumentException("nobody starts to read at " + query);
+        return new IllegalArgumentException(
+                "offset query " + query + " cannot be used as a start position");
     }
 }

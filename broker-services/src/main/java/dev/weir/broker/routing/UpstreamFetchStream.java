@@ -34,24 +34,25 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/// One fetch stream to a leader, for one reader's stream. At most one message is here: the next is
-/// asked for when it has been taken.
+/// A fetch stream from this node to a remote leader, opened on behalf of one client's fetch stream.
+/// It buffers at most one response and requests the next only after that one has been consumed.
 ///
-/// **Threading:** owned by the turns of the reader's stream, which gets what the network says
+/// Not thread-safe: used only from the client stream's serial executor. Network events arrive
 /// through [Listener].
 ///
-/// @param <R> a reader of one partition
+/// @param <R> the caller's handle for the reader of one partition
 public final class UpstreamFetchStream<R>
         implements ClientResponseObserver<FetchRequest, FetchResponse> {
 
-    /// Credit that the leader is given at a time.
+    /// The maximum flow-control credit that the leader holds at a time.
     private static final long WINDOW_BYTES = 2 * 1024 * 1024;
 
     private static final MethodDescriptor<FetchRequest, FetchResponse> FETCH =
             SingleCopyMarshaller.forResponses(
                     FetchServiceGrpc.getFetchMethod(), FetchResponse.parser());
 
-    /// What the network says, on its thread.
+    /// Receives the stream's events, on network threads or the thread that changes the memory
+    /// budget.
     public interface Listener<R> {
 
         void onPush(UpstreamFetchStream<R> upstream, Push push);
@@ -65,26 +66,26 @@ public final class UpstreamFetchStream<R>
         void onRevoked(UpstreamFetchStream<R> upstream);
     }
 
-    /// What a reader wants.
+    /// The parameters of a subscription to one partition.
     ///
-    /// @param leaderEpoch highest epoch that the reader has seen
-    /// @param maxBytes upper bound of one push
+    /// @param leaderEpoch the highest leader epoch that the reader has seen
+    /// @param maxBytes the size limit of one response
     public record SubscriptionRequest(
             TopicIdPartition partition, ReadStart start, OptionalInt leaderEpoch, int maxBytes) {}
 
-    /// What the leader says to one reader.
+    /// A response from the leader for one subscription.
     public sealed interface Push {
 
-        /// The reader's number on this stream.
+        /// Returns the subscription id, which is unique within this stream.
         int id();
 
-        /// Reading begins at this offset.
+        /// The subscription has started at `startOffset`.
         record Started(int id, long startOffset, ReadBounds bounds) implements Push {}
 
-        /// Whole batches, ascending; the first may begin below the wanted offset.
+        /// Complete record batches in offset order. The first may start below the requested offset.
         record Batches(int id, ByteBuffer batches, ReadBounds bounds) implements Push {}
 
-        /// Nothing more comes.
+        /// The subscription failed and receives no more responses.
         record Rejected(int id, ApiError error) implements Push {}
     }
 
@@ -105,9 +106,9 @@ public final class UpstreamFetchStream<R>
         this.memory = fetchMemory.lease(() -> listener.onRevoked(this));
     }
 
-    /// Opens a stream.
+    /// Opens a stream to `nodeId`.
     ///
-    /// @return nothing if it is not known how to reach the node
+    /// @return empty if the node's address is unknown
     public static <R> Optional<UpstreamFetchStream<R>> open(
             ForwardingResources forwarding, int nodeId, Principal principal, Listener<R> listener) {
         return forwarding
@@ -126,7 +127,8 @@ public final class UpstreamFetchStream<R>
     private void start(Channel channel, Principal principal) {
         var intercepted =
                 ClientInterceptors.intercept(channel, ForwardingHeaders.interceptor(principal));
-        // In a context of its own: the end of the call that this thread serves must not end it.
+        // Use the root context, so that cancellation of the current thread's call does not cancel
+        // this one.
         Context.ROOT.run(
                 () ->
                         ClientCalls.asyncBidiStreamingCall(
@@ -170,7 +172,8 @@ public final class UpstreamFetchStream<R>
                 .build();
     }
 
-    /// Lets the leader push, no more than the reader lets this node.
+    /// Tops up the leader's credit once half of it is used, to at most the credit that the client
+    /// has granted this node.
     public void grant(long readerCreditBytes) {
         long targetBytes = Math.min(WINDOW_BYTES, readerCreditBytes);
         if (readers.isEmpty() || grantedBytes > targetBytes / 2 || memory.isWaiting()) {
@@ -181,10 +184,10 @@ public final class UpstreamFetchStream<R>
         send(FetchRequest.newBuilder().setGrantBytes(additionalBytes).build());
     }
 
-    /// Keeps the message that came until it can be passed on.
+    /// Buffers a response until it can be sent to the client.
     ///
     /// @return `false` if there is no memory for it. The caller must then discard it, and the
-    ///   leader gets no more credit until there is
+    ///   leader gets no more credit until memory is available
     public boolean hold(Push push) {
         held = push;
         int bytes = push instanceof Push.Batches(_, var batches, _) ? batches.remaining() : 0;
@@ -201,13 +204,13 @@ public final class UpstreamFetchStream<R>
         memory.release();
     }
 
-    /// The message that is kept; `null` if there is none.
+    /// Returns the buffered response, or null if there is none.
     @Nullable
     public Push held() {
         return held;
     }
 
-    /// The kept message is dealt with: the next may come.
+    /// Releases the buffered response and requests the next one.
     public void next() {
         release();
         var stream = call;
@@ -216,18 +219,18 @@ public final class UpstreamFetchStream<R>
         }
     }
 
-    /// The reader that a message is for; `null`: it has left.
+    /// Returns the reader that `push` is for, or null if it has unsubscribed.
     @Nullable
     public R reader(Push push) {
         return readers.get(push.id());
     }
 
-    /// The leader serves this message's reader no more.
+    /// Removes the reader that `push` is for, after the leader has ended its subscription.
     public void removeReader(Push push) {
         readers.remove(push.id());
     }
 
-    /// The stream is over: the readers that it served.
+    /// Marks the stream as ended, releases its memory, and removes and returns its readers.
     public List<R> takeAll() {
         isEnded = true;
         held = null;
@@ -243,7 +246,7 @@ public final class UpstreamFetchStream<R>
         var stream = call;
         if (!isEnded && stream != null) {
             isEnded = true;
-            stream.cancel("the reader is done", null);
+            stream.cancel("the forwarded fetch stream is no longer needed", null);
         }
     }
 
@@ -287,6 +290,7 @@ public final class UpstreamFetchStream<R>
 
     @Override
     public void onCompleted() {
-        listener.onEnded(this, new IllegalStateException("the node ended the stream"));
+        listener.onEnded(
+                this, new IllegalStateException("the leader closed the forwarded fetch stream"));
     }
 }

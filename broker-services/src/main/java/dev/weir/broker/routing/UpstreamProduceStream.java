@@ -10,35 +10,36 @@ import dev.weir.replica.core.ProduceReceipt;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
-/// One produce stream to a leader, for one sender.
+/// A stream on which this node forwards one client's produced batches to a leader on another node.
 ///
-/// **Threading:** its owner sends and closes; what the network says comes through [Listener].
+/// Not thread-safe: only its owner sends and closes. Network events arrive through [Listener].
 public interface UpstreamProduceStream {
 
-    /// The unanswered bytes that a node allows itself on a forwarded stream. A larger batch is sent
+    /// The maximum number of unacknowledged bytes on a forwarded stream. A larger batch is sent
     /// alone; the leader grants enough credit for the largest one.
     long CREDIT_BYTES = 4 * 1024 * 1024;
 
-    /// What the network says, on its thread.
+    /// Receives the stream's events, on a network thread.
     interface Listener {
 
-        /// The stream may take more than before.
+        /// Called when the stream may be able to accept more batches.
         void onReady();
 
         void onStored(long requestId, ProduceReceipt receipt);
 
         void onRejected(long requestId, ApiError error);
 
-        /// Nobody answers what was sent and is not answered yet.
+        /// Called when the stream has ended. Requests still in flight will get no response.
         void onEnded(UpstreamProduceStream upstream, Throwable cause);
     }
 
-    /// One batch for a leader.
+    /// One batch to forward.
     ///
-    /// @param id comes back with its answer; above 0
-    /// @param batch between position and limit; must stay as it is until the answer
-    /// @param leaderEpoch a leader of another epoch refuses it
-    /// @param keepsOffsets the batch has its offsets already
+    /// @param id a positive id that is echoed in the response
+    /// @param batch the bytes between position and limit; must not change until the response
+    ///   arrives
+    /// @param leaderEpoch the expected epoch; a leader with a different epoch rejects the batch
+    /// @param keepsOffsets whether the offsets in the batch must be preserved
     record Request(
             long id,
             TopicIdPartition partition,
@@ -47,10 +48,10 @@ public interface UpstreamProduceStream {
             int leaderEpoch,
             boolean keepsOffsets) {}
 
-    /// Opens a stream.
+    /// Opens a stream to `nodeId`.
     ///
-    /// @param caller for whom it is; its deadline is the stream's
-    /// @return nothing if it is not known how to reach the node
+    /// @param caller supplies the stream's principal and deadline
+    /// @return empty if the node's address is unknown
     static Optional<UpstreamProduceStream> open(
             ForwardingResources forwarding, int nodeId, RequestContext caller, Listener listener) {
         return forwarding
@@ -61,13 +62,14 @@ public interface UpstreamProduceStream {
 
     int nodeId();
 
-    /// Sends a batch if the connection and the leader take it now.
+    /// Sends a batch if the connection is ready and there is enough credit.
     ///
-    /// @return whether it was sent
+    /// @return whether the batch was sent
     boolean trySend(Request request);
 
-    /// Sends no more; nothing more of it is of interest.
+    /// Closes the stream. The caller should ignore later events.
     ///
-    /// @param isDrained whether all that was sent has its answer
+    /// @param isDrained whether every request has received its response; if not, the call is
+    ///   cancelled
     void close(boolean isDrained);
 }

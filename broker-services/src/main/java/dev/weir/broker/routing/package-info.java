@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Who leads a partition, on this node or another, and how to ask again while that changes.
+/// Routes requests to the leader of a partition, on this node or another, and retries them across
+/// leader changes.
 ///
-/// Between nodes the calls are gRPC, whatever the client speaks.
+/// [PartitionRouter] resolves a request's topic and partition. [LeaderCall] sends a single
+/// read-only request to the leader. [UpstreamProduceStream] and [UpstreamFetchStream] forward
+/// produce and fetch streams. Calls between nodes always use gRPC, regardless of the client's
+/// protocol.
 @NullMarked
 package dev.weir.broker.routing;
 

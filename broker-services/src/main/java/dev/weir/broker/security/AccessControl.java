@@ -16,12 +16,13 @@ import dev.weir.metadata.image.TopicImage;
 import java.util.EnumSet;
 import java.util.Set;
 
-/// Asks the [Authorizer] and words its refusals.
+/// Checks requests against the [Authorizer] and turns denials into `ACL_DENIED` errors.
+/// Thread-safe.
 public final class AccessControl {
 
     private static final Resource CLUSTER = new Resource.Cluster();
 
-    /// What only Weir does to its own topics.
+    /// The operations that clients may not perform on internal topics.
     private static final Set<Operation> MODIFYING_OPERATIONS =
             EnumSet.of(Operation.WRITE, Operation.DELETE);
 
@@ -31,44 +32,50 @@ public final class AccessControl {
         this.authorizer = authorizer;
     }
 
-    /// @throws ApiException `ACL_DENIED`
+    /// Checks that the caller may perform `operation` on the cluster.
+    ///
+    /// @throws ApiException `ACL_DENIED` if not
     public void requireCluster(RequestContext caller, Operation operation) {
         require(caller, operation, CLUSTER);
     }
 
-    /// @param topic the name, whether or not there is such a topic
-    /// @throws ApiException `ACL_DENIED`
+    /// Checks that the caller may perform `operation` on the named topic, which need not exist.
+    ///
+    /// @throws ApiException `ACL_DENIED` if not
     public void requireTopic(RequestContext caller, Operation operation, String topic) {
         require(caller, operation, new Resource.Topic(topic));
     }
 
-    /// @param group the name, whether or not there is such a group
-    /// @throws ApiException `ACL_DENIED`
+    /// Checks that the caller may perform `operation` on the named group, which need not exist.
+    ///
+    /// @throws ApiException `ACL_DENIED` if not
     public void requireGroup(RequestContext caller, Operation operation, String group) {
         require(caller, operation, new Resource.Group(group));
     }
 
-    /// Whether the caller may do this, for those who ask what they may do.
+    /// Returns whether the caller may perform `operation` on `resource`. Used to report authorized
+    /// operations.
     public boolean allows(RequestContext caller, Operation operation, Resource resource) {
         return authorizer.allows(caller.principal(), new Action(operation, resource));
     }
 
-    /// Whether the caller may see a topic.
+    /// Returns whether the caller may describe the topic.
     public boolean mayDescribeTopic(RequestContext caller, String topic) {
         return allows(caller, Operation.DESCRIBE, topic);
     }
 
-    /// Whether the caller may see a group.
+    /// Returns whether the caller may describe the group.
     public boolean mayDescribeGroup(RequestContext caller, String group) {
         return allows(caller, Operation.DESCRIBE, new Resource.Group(group));
     }
 
-    /// The topic that a request names, if the caller may do this to it. Weir's own topics are read
-    /// by anybody who may, and written by Weir. Who may not learns nothing about what exists: a
-    /// name is refused before it is looked up, and an id of a topic that is out of reach is
-    /// answered like an id of none.
+    /// Returns the topic for `key` if the caller may perform `operation` on it. Clients may read
+    /// internal topics but not write or delete them.
     ///
-    /// @throws ApiException `ACL_DENIED`, `INVALID_TOPIC_NAME`, `UNKNOWN_TOPIC_OR_PARTITION`,
+    /// An unauthorized caller cannot learn whether a topic exists: a name is authorized before it
+    /// is looked up, and the id of a forbidden topic is reported as unknown.
+    ///
+    /// @throws ApiException `ACL_DENIED`, `INVALID_TOPIC_NAME`, `UNKNOWN_TOPIC_OR_PARTITION` or
     ///   `UNKNOWN_TOPIC_ID`
     public TopicImage resolveTopic(
             ClusterImage image, TopicKey key, RequestContext caller, Operation operation) {
@@ -106,8 +113,9 @@ public final class AccessControl {
             throw new ApiException(
                     ApiError.of(
                             ErrorReason.ACL_DENIED,
-                            MessageSanitizer.quote(caller.principal().name())
-                                    + " may not "
+                            "principal "
+                                    + MessageSanitizer.quote(caller.principal().name())
+                                    + " is not authorized to "
                                     + operation
                                     + " "
                                     + describe(resource)));

@@ -1,54 +1,48 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security;
 
-/// Decides what a principal may do. Every call of every service asks it at least once, before it
-/// looks at anything else that the answer could give away.
+/// Decides whether a principal may perform an operation on a resource. Every service call consults
+/// it at least once, before accessing anything that the response could disclose.
 ///
-/// **Threading:** any thread, network threads too: an implementation must not block.
+/// Implementations must be thread-safe and must not block, because they are also called on network
+/// threads.
 public interface Authorizer {
 
     /// Allows everything.
     Authorizer ALLOW_ALL = (_, _) -> true;
 
-    /// Whether the principal may do this.
+    /// Returns whether `principal` may perform `action`.
     boolean allows(Principal principal, Action action);
 
-    /// One thing done to one resource.
-    ///
-    /// @param operation what is done
-    /// @param resource to what
+    /// An operation on a resource.
     record Action(Operation operation, Resource resource) {}
 
-    /// What can be done.
+    /// The operations that can be authorized.
     enum Operation {
-        /// Take records.
+        /// Read records.
         READ,
-        /// Add records.
+        /// Write records.
         WRITE,
-        /// Make a topic.
+        /// Create a topic.
         CREATE,
-        /// Remove a topic.
+        /// Delete a resource.
         DELETE,
-        /// Change partitions or configs.
+        /// Change partitions or configuration.
         ALTER,
-        /// Look at metadata and configs.
+        /// Read metadata and configuration.
         DESCRIBE
     }
 
-    /// What it can be done to.
+    /// The target of an operation.
     sealed interface Resource {
 
         /// The cluster as a whole.
         record Cluster() implements Resource {}
 
-        /// One topic, existing or not.
-        ///
-        /// @param name as the caller or the image has it
+        /// A topic, which need not exist.
         record Topic(String name) implements Resource {}
 
-        /// One consumer group, existing or not.
-        ///
-        /// @param name as the caller or the coordinator has it
+        /// A consumer group, which need not exist.
         record Group(String name) implements Resource {}
     }
 }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security;
 
-/// A partition as a caller names it.
+/// An unvalidated reference to a partition in a request: the topic's name or id, and the partition
+/// number.
 ///
-/// @param number as it was given; perhaps not one that the topic has
+/// @param number may be out of range for the topic
 public record PartitionKey(TopicKey topic, int number) {}

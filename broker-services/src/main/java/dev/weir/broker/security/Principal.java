@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security;
 
-/// Who calls.
+/// The identity of the client that makes a request.
 ///
-/// @param name as the way of authentication gives it
+/// @param name the name provided by the authentication mechanism
 public record Principal(String name) {
 
-    /// Everybody, until a way of authentication is configured.
+    /// The principal of all clients when no authentication is configured.
     public static final Principal ANONYMOUS = new Principal("anonymous");
 }

@@ -3,15 +3,14 @@ package dev.weir.broker.security;
 
 import java.net.SocketAddress;
 
-/// Who calls, from where, and for how long. A door makes it once for a call or a stream, and every
-/// room that works for the call is given it.
+/// The identity, address and deadline of the client that makes a request. A protocol adapter
+/// creates one for each call or stream and passes it to the services.
 ///
-/// @param principal for whom the call is
-/// @param protocol the protocol, as logs name it
-/// @param address the other end of the connection
-/// @param deadlineMs monotonic: when the caller gives up; [#NO_DEADLINE] if never
-/// @param isForwarded whether another node brings the call for its own client: then it is answered
-///   on this node or not at all
+/// @param protocol the protocol's name, for logging
+/// @param address the remote address of the connection
+/// @param deadlineMs the caller's deadline in monotonic milliseconds, or [#NO_DEADLINE]
+/// @param isForwarded whether another node forwarded the request for its client; such a request is
+///   never forwarded again
 public record RequestContext(
         Principal principal,
         String protocol,
@@ -19,13 +18,13 @@ public record RequestContext(
         long deadlineMs,
         boolean isForwarded) {
 
-    /// The deadline of callers that wait for ever.
+    /// The `deadlineMs` of a request without a deadline.
     public static final long NO_DEADLINE = Long.MAX_VALUE;
 
     private static final long RESPONSE_MARGIN_MS = 1_000;
 
     /// Returns the timeout for work on this request: the time until the caller's deadline less a
-    /// margin, capped at `mostMs`. Returns `mostMs` if there is no deadline.
+    /// margin, capped at `maxMs`. Returns `maxMs` if there is no deadline.
     ///
     /// The margin leaves time to deliver an error before the caller gives up. It is a quarter of
     /// the remaining time up to one second, and at least a tenth: a busy machine needs several
@@ -42,9 +41,7 @@ public record RequestContext(
         return Math.min(maxMs, Math.max(1, remainingMs - marginMs));
     }
 
-    /// The same caller, who gives up at this time at the latest.
-    ///
-    /// @param endMs monotonic
+    /// Returns a copy whose deadline is no later than `endMs`, in monotonic milliseconds.
     public RequestContext withDeadline(long endMs) {
         return new RequestContext(
                 principal, protocol, address, Math.min(deadlineMs, endMs), isForwarded);

@@ -3,13 +3,13 @@ package dev.weir.broker.security;
 
 import java.util.UUID;
 
-/// A topic as a caller names it. Whether there is one, and whether the caller may know, says
-/// [AccessControl].
+/// An unvalidated reference to a topic in a request, by name or by id. [AccessControl] authorizes
+/// and resolves it.
 public sealed interface TopicKey {
 
-    /// @param name as it was given; perhaps not one that a topic can have
+    /// A topic name, which may be invalid.
     record ByName(String name) implements TopicKey {}
 
-    /// @param id which only one topic ever has
+    /// A topic id. Ids are never reused.
     record ById(UUID id) implements TopicKey {}
 }

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Who calls, and what they may do to which topic or group.
+/// Caller identity and authorization. A [RequestContext] carries the caller's [Principal], and
+/// [AccessControl] checks operations on topics, groups and the cluster with the [Authorizer].
 ///
-/// Asked before anything else. Sees no partition, no group and no door.
+/// Services check authorization before doing anything else. This package does not depend on
+/// partitions, groups or protocol adapters.
 @NullMarked
 package dev.weir.broker.security;
 

@@ -25,14 +25,14 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/// Looks at the whole cluster for whoever asks this node. All who ask within some seconds share one
-/// look. After the last one it goes on twice a minute for a day, so that there are curves when
-/// somebody comes back.
+/// Collects status reports from all nodes and merges them into a [ClusterStatus]. The result is
+/// cached for a few seconds and shared between callers. Collection continues every 30 seconds for a
+/// day after the last request, so that lag history is available to the next caller.
 ///
-/// **Threading:** any thread; never blocks.
+/// Thread-safe; never blocks.
 public final class ClusterStatusCollector {
 
-    /// A look that is older is made anew.
+    /// The maximum age of a cached status.
     private static final long MAX_AGE_MS = 4_500;
 
     private static final long REFRESH_MAX_AGE_MS = 1_000;
@@ -40,13 +40,15 @@ public final class ClusterStatusCollector {
     private static final long BACKGROUND_INTERVAL_MS = 30_000;
     private static final long BACKGROUND_DURATION_MS = TimeUnit.DAYS.toMillis(1);
 
-    /// Logs that groups have a place in and nobody uses: so many are opened with each look.
+    /// The maximum number of idle logs that one collection opens in order to compute group lag.
     private static final int MAX_LOGS_TO_OPEN = 200;
 
-    /// Fenced nodes are asked too, for their problems, but most of them are down.
+    /// The report timeout for fenced nodes. They are queried for their problems, but most of them
+    /// are down.
     private static final long FENCED_TIMEOUT_MS = 500;
 
-    /// The controller and the unfenced nodes, which determine who must be in a survey.
+    /// The controller and the unfenced nodes, which determine the reports that a status must
+    /// include.
     private record Membership(
             OptionalInt leaderId, boolean isController, List<UUID> incarnations) {}
 
@@ -66,9 +68,9 @@ public final class ClusterStatusCollector {
     private long lastRequestedMs = Long.MIN_VALUE / 2;
     private boolean isBackgroundActive;
 
-    /// @param localReporter this node's part
-    /// @param peers how the other nodes are asked
-    /// @param bounds opens logs that nobody uses
+    /// Creates a collector.
+    ///
+    /// @param bounds used to make leaders open idle logs
     public ClusterStatusCollector(
             LocalNodeReporter localReporter,
             PeerReportClient peers,
@@ -82,29 +84,31 @@ public final class ClusterStatusCollector {
         this.timers = timers;
     }
 
-    /// This node's part, for another node's survey.
+    /// Returns this node's report, for a collection run by another node.
     public CompletableFuture<NodeReport> localReport() {
         return localReporter.report();
     }
 
-    /// Times of records in partitions that this node leads, for another node's survey.
+    /// Returns the timestamps of records in partitions that this node leads, for a collection run
+    /// by another node.
     public CompletableFuture<Map<RecordPosition, Long>> localTimestamps(
             Collection<RecordPosition> positions) {
         return localReporter.timestamps(positions);
     }
 
-    /// The cluster now, or as it was some seconds ago.
+    /// Returns the cached status if it is less than 4.5 seconds old, and otherwise collects a new
+    /// one.
     public CompletableFuture<ClusterStatus> latest() {
         return notOlderThan(MAX_AGE_MS);
     }
 
-    /// The same for who misses something in the newest look: made anew unless it is a second old.
+    /// Returns the cached status if it is less than a second old, and otherwise collects a new one.
     public CompletableFuture<ClusterStatus> refresh() {
         return notOlderThan(REFRESH_MAX_AGE_MS);
     }
 
-    /// Returns a survey that is at most a second old. It is repeated once if the controller or the
-    /// unfenced nodes have changed since it began.
+    /// Returns a status that is at most a second old. The collection is repeated once if the
+    /// controller or the unfenced nodes have changed since it began.
     public CompletableFuture<ClusterStatus> current() {
         return refresh().thenCompose(_ -> recollectIfMembershipChanged());
     }
@@ -138,12 +142,12 @@ public final class ClusterStatusCollector {
                 : collect();
     }
 
-    /// Returns the trends of all groups, by name.
+    /// Returns the lag trends of all groups, by name.
     public synchronized Map<String, LagTrend> trends() {
         return trends;
     }
 
-    /// How a group got on.
+    /// Returns the lag trend of a group, or [LagTrend#NONE] if the group is unknown.
     public synchronized LagTrend trend(String group) {
         return trends.getOrDefault(group, LagTrend.NONE);
     }
@@ -264,7 +268,8 @@ public final class ClusterStatusCollector {
         trends = Map.copyOf(next);
     }
 
-    /// The next look knows them.
+    /// Makes the leaders open idle logs in which groups have committed offsets, so that the next
+    /// collection includes their lag.
     private void openMissingLogs(ClusterStatus clusterStatus) {
         var image = metadata.image();
         var missing =

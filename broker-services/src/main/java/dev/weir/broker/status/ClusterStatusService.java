@@ -13,16 +13,19 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.MetadataHistoryEntry;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 
-/// What the whole cluster is doing, for whoever may know. Any thread.
+/// Serves cluster-wide status queries: searches over topics, consumer groups and the history of
+/// metadata changes. Thread-safe.
 ///
-/// Calls throw, or fail with, an [ApiException] when they are refused.
+/// A rejected query throws, or completes exceptionally with, an [ApiException].
 public final class ClusterStatusService {
 
     private final MetadataSource metadata;
@@ -33,7 +36,6 @@ public final class ClusterStatusService {
 
     private record CacheKey(ChangeQuery query, long metadataOffset) {}
 
-    /// @param collector what the nodes told
     public ClusterStatusService(
             MetadataSource metadata, AccessControl access, ClusterStatusCollector collector) {
         this.metadata = metadata;
@@ -41,16 +43,16 @@ public final class ClusterStatusService {
         this.collector = collector;
     }
 
-    /// What the nodes told.
     public ClusterStatusCollector collector() {
         return collector;
     }
 
-    /// Names topics.
+    /// Returns the latest metadata image.
     public ClusterImage image() {
         return metadata.image();
     }
 
+    /// Searches the topics that the caller may describe. Requires `DESCRIBE` on the cluster.
     public CompletionStage<TopicSearch.Result> topics(
             TopicSearch.Query query, RequestContext caller) {
         access.requireCluster(caller, Operation.DESCRIBE);
@@ -65,6 +67,7 @@ public final class ClusterStatusService {
                                         name -> access.mayDescribeTopic(caller, name)));
     }
 
+    /// Searches the groups that the caller may describe. Requires `DESCRIBE` on the cluster.
     public CompletionStage<GroupSearch.Result> groups(
             GroupSearch.Query query, RequestContext caller) {
         access.requireCluster(caller, Operation.DESCRIBE);
@@ -80,7 +83,7 @@ public final class ClusterStatusService {
                                         name -> access.mayDescribeGroup(caller, name)));
     }
 
-    /// One group.
+    /// Returns the status of one group. Fails if no coordinator reports the group.
     public CompletionStage<GroupSearch.Row> group(String name, RequestContext caller) {
         GroupApiErrors.requireName(name);
         access.requireGroup(caller, Operation.DESCRIBE, name);
@@ -102,25 +105,28 @@ public final class ClusterStatusService {
                         });
     }
 
-    /// Which changes are wanted.
+    /// A filter on the history of metadata changes.
     ///
-    /// @param beforeOffset exclusive
-    /// @param text that theirs has in it; empty: any
-    /// @param untilMs wall time, inclusive
+    /// @param beforeOffset the upper bound of the metadata offset, exclusive
+    /// @param text a case-insensitive substring of the description; empty matches all
+    /// @param untilMs the upper bound of the change's time, inclusive, in epoch milliseconds
     public record ChangeQuery(
             long beforeOffset, int limit, String text, boolean userInitiatedOnly, long untilMs) {}
 
-    /// A change of the metadata.
+    /// One entry of the metadata history.
     public record Change(
             long offset,
             long timeMs,
             ChangeDescription description,
             Optional<MetadataChangeAuthor> author) {}
 
-    /// @param earliestOffset the first of which anything is known
+    /// A page of metadata changes.
+    ///
+    /// @param earliestOffset the earliest metadata offset that the history retains
     public record ChangePage(List<Change> changes, long earliestOffset) {}
 
-    /// What was changed, the newest first; empty where this node keeps no past: ask a voter.
+    /// Returns the matching metadata changes, newest first. The result is empty if this node stores
+    /// no history; the caller must then query one of the [#voters].
     public CompletionStage<Optional<ChangePage>> changes(ChangeQuery query, RequestContext caller) {
         access.requireCluster(caller, Operation.DESCRIBE);
         var cacheKey = new CacheKey(query, metadata.image().offset());
@@ -160,10 +166,39 @@ public final class ClusterStatusService {
                                         change.batch().author()));
     }
 
-    /// Node ids of those that keep the past.
+    /// Returns the node ids of the quorum voters, which store the metadata history.
     public List<Integer> voters() {
         return metadata.status().voters().stream()
                 .map(voter -> voter.nodeId())
                 .collect(Collectors.toList());
+    }
+
+    /// A small LRU cache for the results of frequently repeated queries. Entries never expire, so
+    /// the key must include everything that the result depends on.
+    ///
+    /// Thread-safe.
+    private static final class ResultCache<K, V> {
+
+        private static final int MAX_ENTRIES = 16;
+
+        private final Map<K, V> results =
+                new LinkedHashMap<>(MAX_ENTRIES, 0.75f, true) {
+                    private static final long serialVersionUID = 1L;
+
+                    @Override
+                    protected boolean removeEldestEntry(Map.Entry<K, V> eldest) {
+                        return size() > MAX_ENTRIES;
+                    }
+                };
+
+        synchronized Optional<V> get(K key) {
+            return Optional.ofNullable(results.get(key));
+        }
+
+        /// Caches `result` and returns it.
+        synchronized V put(K key, V result) {
+            results.put(key, result);
+            return result;
+        }
     }
 }

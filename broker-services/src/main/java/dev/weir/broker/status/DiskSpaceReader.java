@@ -30,7 +30,7 @@ public final class DiskSpaceReader {
     private final Function<Path, Directory> fileSystem;
     private final Map<Path, Query> queries = new HashMap<>(); // guarded by this
 
-    /// @param directories the main one first
+    /// Creates a reader for `directories`, with the main data directory first.
     public DiskSpaceReader(List<Path> directories) {
         this(directories, DiskSpaceReader::query);
     }

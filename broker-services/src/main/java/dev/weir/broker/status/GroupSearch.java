@@ -16,23 +16,25 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/// Finds consumer groups among many, and says how far they are behind. Pure.
+/// Filters, sorts and paginates the consumer groups in a [ClusterStatus], with their lag.
+/// Stateless.
 public final class GroupSearch {
 
     private static final int MAX_TOPICS = 10;
 
     private GroupSearch() {}
 
-    /// Which groups.
+    /// Selects the groups to return.
     public enum Filter {
         ALL,
         FALLING_BEHIND,
         EMPTY
     }
 
-    /// What they are sorted by.
+    /// The sort key.
     public enum Order {
-        /// By the age of the oldest unread record; groups without members at the end.
+        /// By time lag, the age of the oldest unconsumed record. In descending order, groups
+        /// without members come last.
         BEHIND,
         NAME,
         LAG;
@@ -57,17 +59,21 @@ public final class GroupSearch {
             int skip,
             int limit) {}
 
-    /// A group.
+    /// One group in a search result.
     ///
-    /// @param topics that it reads or has a place in, at most ten
+    /// @param topics up to ten topics that the group consumes or has committed offsets for
     public record Row(GroupLag lag, List<String> topics, LagTrend trend) {}
 
-    /// @param matches rows of all pages
-    /// @param countsByFilter how many such groups there are of each kind
+    /// One page of a search.
+    ///
+    /// @param matches the number of matching groups on all pages
+    /// @param countsByFilter the number of groups that match the search text, for each filter
     public record Result(List<Row> rows, int matches, Map<Filter, Integer> countsByFilter) {}
 
-    /// @param trends by name
-    /// @param isVisible whether the caller may know of a group
+    /// Runs a search.
+    ///
+    /// @param trends returns a group's lag trend by name
+    /// @param isVisible whether the caller may describe a group
     public static Result run(
             Query query,
             ClusterImage image,
@@ -112,7 +118,7 @@ public final class GroupSearch {
                 countsByFilter);
     }
 
-    /// One group.
+    /// Builds the result row for one group.
     public static Row row(GroupLag lag, ClusterImage image, LagTrend trend) {
         var topics =
                 lag.partitions().stream()

@@ -13,12 +13,12 @@ import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 
-/// Since when partitions lack a leader or a replica in sync, and nodes are away: kept as the
-/// metadata change, so that nobody has to look through all partitions.
+/// Records when each partition became offline or under-replicated and when each node was fenced. It
+/// is updated from metadata changes, so that health checks need not scan all partitions.
 ///
-/// What was so before this node started has no time.
+/// The start time of a condition that predates this node's startup is unknown.
 ///
-/// **Threading:** told by the thread that applies metadata; read by any.
+/// Updated by the thread that applies metadata; may be read from any thread.
 public final class IncidentTracker implements ImageListener {
 
     private static final long UNKNOWN_TIME = 0;
@@ -91,13 +91,14 @@ public final class IncidentTracker implements ImageListener {
         }
     }
 
-    /// Partitions without a leader or with replicas out of sync, and since when: wall time, 0 if
-    /// that is not known.
+    /// Returns a live view of the offline and under-replicated partitions, each with the start time
+    /// of the condition in epoch milliseconds, or 0 if that is unknown.
     public NavigableMap<TopicIdPartition, Long> unhealthyPartitions() {
         return unhealthySinceMs;
     }
 
-    /// Since when a node does not serve; empty if it does, or if that is not known.
+    /// Returns when the node was fenced, in epoch milliseconds. Empty if it is not fenced or the
+    /// time is unknown.
     public OptionalLong fencedSince(int nodeId) {
         var since = fencedSinceMs.getOrDefault(nodeId, UNKNOWN_TIME);
         return since == UNKNOWN_TIME ? OptionalLong.empty() : OptionalLong.of(since);

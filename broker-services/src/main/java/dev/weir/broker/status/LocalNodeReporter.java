@@ -30,9 +30,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/// Builds this node's report. Thread-safe; never blocks, and completes even if a disk hangs.
+/// Builds this node's status report, which covers the process, the partitions that it leads and the
+/// groups that it coordinates. Thread-safe; never blocks, and completes even if a disk hangs.
 ///
-/// @param startedMs wall time of the process's start
+/// @param startedMs the process start time, in epoch milliseconds
 /// @param clockWarning as in [ProcessInfo]
 /// @param isGcOverloaded as in [ProcessInfo]
 public record LocalNodeReporter(
@@ -47,11 +48,12 @@ public record LocalNodeReporter(
         GroupCoordinator groups,
         TrafficSampler traffic) {
 
-    /// Parts that take longer are omitted. It is below the requesting node's deadline.
+    /// Parts of a report that take longer are omitted. This is shorter than the requesting node's
+    /// deadline.
     private static final long TIMEOUT_MS = 1_500;
 
-    /// Logs that nobody has used since the start are left alone: to look at all of them would open
-    /// them all.
+    /// Builds the report. Omits logs that have not been used since startup, because inspecting them
+    /// would open them all.
     CompletableFuture<NodeReport> report() {
         var ledPartitions =
                 partitions.all().stream()
@@ -144,7 +146,8 @@ public record LocalNodeReporter(
                 traffic.samples());
     }
 
-    /// Times of records in partitions that this node leads.
+    /// Returns the timestamps of the records at `positions`, for the partitions that this node
+    /// leads.
     CompletableFuture<Map<RecordPosition, Long>> timestamps(Collection<RecordPosition> positions) {
         var timestamps = new ConcurrentHashMap<RecordPosition, Long>();
         var pending = new ArrayList<CompletableFuture<?>>();

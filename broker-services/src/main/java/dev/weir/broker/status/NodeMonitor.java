@@ -56,7 +56,7 @@ public final class NodeMonitor {
 
     /// The parts of the node that are sampled.
     ///
-    /// @param appliedOffset the metadata offset up to which the replicas follow the image
+    /// @param appliedOffset the metadata offset that has been applied to the local replicas
     /// @param oldestWorkMs how long the oldest flush or queued task has been waiting
     public record Sources(
             MetadataSource metadata,

@@ -56,7 +56,6 @@ public final class PeerMonitor {
     private final StreamTimer timers;
     private final Map<Target, Probe> probes = new HashMap<>(); // guarded by this
 
-    /// @param nodeId of this node
     public PeerMonitor(
             int nodeId, Supplier<ClusterImage> image, PeerReportClient peers, StreamTimer timers) {
         this.nodeId = nodeId;
@@ -102,8 +101,8 @@ public final class PeerMonitor {
         return unreachable;
     }
 
-    /// Returns whether a peer advertises another host to clients than to nodes, while this node
-    /// advertises the same to both. Client addresses are then not external by design.
+    /// Returns whether a peer advertises different hosts to clients and to nodes, while this node
+    /// advertises the same host to both. Client addresses are then not external by design.
     private boolean isOutlier(int peerId) {
         var brokers = image.get().brokers();
         return brokers.broker(nodeId).filter(PeerMonitor::hasOneHost).isPresent()
@@ -140,6 +139,8 @@ public final class PeerMonitor {
         }
     }
 
+    /// Runs a probe if one is due.
+    ///
     /// @param attempt completes with the peer's metadata offset, or is empty if it fails
     private void probe(Target target, Supplier<CompletableFuture<Optional<Long>>> attempt) {
         long startMs = StreamTimer.nowMs();

@@ -9,10 +9,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// How other nodes are asked. Any thread; never blocks.
+/// Requests status reports and record timestamps from other nodes, and pings them. Thread-safe;
+/// never blocks.
 public interface PeerReportClient {
 
-    /// @return empty if the node does not answer in time
+    /// Requests a node's status report.
+    ///
+    /// @return empty if the node does not respond in time
     CompletableFuture<Optional<NodeReport>> report(int nodeId);
 
     /// Checks that a node responds at its internal address.
@@ -20,9 +23,9 @@ public interface PeerReportClient {
     /// @return its metadata offset; empty if it does not respond in time, or another node responds
     CompletableFuture<Optional<Long>> ping(int nodeId);
 
-    /// Times of records in partitions that a node leads, in milliseconds since 1970.
+    /// Requests the timestamps of records in partitions that a node leads, in epoch milliseconds.
     ///
-    /// @return without those that it cannot tell; empty if it does not answer in time
+    /// @return the timestamps that the node found; empty if it does not respond in time
     CompletableFuture<Map<RecordPosition, Long>> timestamps(
             int nodeId, Collection<RecordPosition> positions);
 }

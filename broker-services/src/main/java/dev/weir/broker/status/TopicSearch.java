@@ -17,14 +17,15 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
-/// Finds topics among many, and says what they take. Pure.
+/// Filters, sorts and paginates the cluster's topics, with their size, throughput and health.
+/// Internal topics are excluded. Stateless.
 public final class TopicSearch {
 
     private static final long IDLE_MS = TimeUnit.DAYS.toMillis(30);
 
     private TopicSearch() {}
 
-    /// Which topics.
+    /// Selects the topics to return. `IDLE` means no write for 30 days.
     public enum Filter {
         ALL,
         UNHEALTHY,
@@ -32,7 +33,7 @@ public final class TopicSearch {
         IDLE
     }
 
-    /// What they are sorted by.
+    /// The sort key. `WRITTEN` is the current write rate.
     public enum Order {
         SIZE,
         NAME,
@@ -53,7 +54,9 @@ public final class TopicSearch {
         }
     }
 
-    /// @param skip rows to leave out at the beginning
+    /// The parameters of a search.
+    ///
+    /// @param skip the number of leading rows to omit
     public record Query(
             String nameContains,
             Filter filter,
@@ -62,10 +65,13 @@ public final class TopicSearch {
             int skip,
             int limit) {}
 
-    /// A topic.
+    /// One topic in a search result.
     ///
-    /// @param sizeBytes of one copy; empty while nobody has used it since its nodes started
-    /// @param groups that read it
+    /// @param leaderless the number of offline partitions
+    /// @param notInSync the number of offline or under-replicated partitions
+    /// @param sizeBytes the size without replication; empty if none of the topic's logs has been
+    ///   opened since its leader started
+    /// @param groups the number of groups that consume the topic
     public record Row(
             String name,
             int partitions,
@@ -77,9 +83,11 @@ public final class TopicSearch {
             OptionalLong lastWriteMs,
             int groups) {}
 
-    /// @param matches rows of all pages
-    /// @param countsByFilter how many topics with such a name there are of each kind
-    /// @param totalTopics all topics of programs
+    /// One page of a search, with totals over all visible topics.
+    ///
+    /// @param matches the number of matching topics on all pages
+    /// @param countsByFilter the number of topics that match the search text, for each filter
+    /// @param totalTopics the number of visible topics, excluding internal ones
     public record Result(
             List<Row> rows,
             int matches,
@@ -88,7 +96,9 @@ public final class TopicSearch {
             int totalPartitions,
             long totalBytes) {}
 
-    /// @param isVisible whether the caller may know of a topic
+    /// Runs a search.
+    ///
+    /// @param isVisible whether the caller may describe a topic
     public static Result run(
             Query query,
             ClusterImage image,

@@ -8,9 +8,10 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.function.LongSupplier;
 
-/// What this node's clients wrote and read in the last hour, a sample every half minute.
+/// Samples this node's produce and fetch byte rates every 30 seconds and keeps the last hour of
+/// samples.
 ///
-/// **Threading:** any thread.
+/// Thread-safe.
 public final class TrafficSampler {
 
     private static final long SAMPLE_INTERVAL_MS = 30_000;
@@ -23,15 +24,17 @@ public final class TrafficSampler {
     private long lastWritten;
     private long lastRead;
 
-    /// @param writtenBytes all that clients have sent; only rises
-    /// @param readBytes all that they were given; only rises
+    /// Creates a sampler.
+    ///
+    /// @param writtenBytes a counter of all bytes produced by clients
+    /// @param readBytes a counter of all bytes fetched by clients
     public TrafficSampler(LongSupplier writtenBytes, LongSupplier readBytes, StreamTimer timers) {
         this.writtenBytes = writtenBytes;
         this.readBytes = readBytes;
         this.timers = timers;
     }
 
-    /// Takes samples from now on, until the timers are closed.
+    /// Starts sampling, which continues until the timers are closed.
     public void start() {
         var _ = timers.schedule(SAMPLE_INTERVAL_MS, this::sample);
     }
@@ -54,7 +57,7 @@ public final class TrafficSampler {
         }
     }
 
-    /// The oldest first.
+    /// Returns the samples, oldest first.
     List<TrafficSample> samples() {
         synchronized (samples) {
             return List.copyOf(samples);

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/// The room that looks at the whole cluster: what each node tells of itself, of the partitions that
-/// it leads and the groups that it coordinates, put together for people and their tools.
+/// The cluster status service behind the console and the CLI. Each node reports on itself, the
+/// partitions that it leads and the groups that it coordinates ([LocalNodeReporter]).
+/// [ClusterStatusCollector] merges the reports, and [ClusterStatusService] runs queries on the
+/// result.
 ///
-/// Reports are requested on demand; only small probes run all the time. It must not see a protocol.
+/// Reports are requested on demand; only small probes ([NodeMonitor], [PeerMonitor]) run
+/// continuously. This package must not depend on a wire protocol.
 @NullMarked
 package dev.weir.broker.status;
 

@@ -17,6 +17,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 
+/// Tests how [BrokerConfig] parses and validates configuration files, and checks that
+/// `docs/reference/configuration.md` matches the key definitions.
 class BrokerConfigTest {
 
     private static final String MINIMAL =
@@ -81,7 +83,7 @@ class BrokerConfigTest {
         assertRejected(MINIMAL.replace("node.id=1", "node.id=0"))
                 .isEqualTo(
                         file
-                                + ":3: node.id='0': it is not in 1..2147483647; it takes"
+                                + ":3: node.id='0': it is not in 1..2147483647; valid values:"
                                 + " 1..2147483647");
     }
 
@@ -96,15 +98,15 @@ class BrokerConfigTest {
         assertRejected(MINIMAL + "nonsense\n").contains(":6: not a line of the form key=value");
     }
 
-    /// As a directory, each of them would be one of exactly this name.
+    /// Without this check, each value would be taken literally as the name of a directory.
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
             quoteCharacter = '^',
             value = {
-                "\"/data\" | leave them out",
-                "~/data | write out what they stand for",
-                "$HOME/data | write out what they stand for",
+                "\"/data\" | remove them",
+                "~/data | write out the full value",
+                "$HOME/data | write out the full value",
                 "/data # here | put it on a line of its own"
             })
     void rejectsShellSyntaxInValues(String value, String remedy) {
@@ -140,7 +142,7 @@ class BrokerConfigTest {
     void rejectsMissingFile() {
         assertThatThrownBy(() -> BrokerConfig.load(file))
                 .isInstanceOf(ConfigException.class)
-                .hasMessage(file + ": there is no such file: name another");
+                .hasMessage(file + ": no such file: check the path");
     }
 
     @Test
@@ -202,7 +204,8 @@ class BrokerConfigTest {
 
     @Test
     void rejectsSoleVoterThatIsAnotherNode() {
-        assertRejected(MINIMAL.replace("1@127", "2@127")).contains("node.id=1", "2@127.0.0.1:9401");
+        assertRejected(MINIMAL.replace("1@127", "2@127"))
+                .contains("node.id is 1", "2@127.0.0.1:9401");
     }
 
     @Test
@@ -225,7 +228,7 @@ class BrokerConfigTest {
     @Test
     void rejectsSessionTimeoutNotAboveHeartbeatInterval() {
         assertRejected(MINIMAL + "broker.session.timeout.ms=300\n")
-                .contains("broker.session.timeout.ms=300 must be above");
+                .contains("broker.session.timeout.ms=300 must be greater than");
     }
 
     @Test
@@ -281,13 +284,13 @@ class BrokerConfigTest {
 
     @Test
     void documentationMatchesKeyDefinitions() throws IOException {
-        var page = Path.of("..", "docs", "configuration.md");
+        var page = Path.of("..", "docs", "reference", "configuration.md");
         if (Boolean.getBoolean("weir.docs.write")) {
             Files.writeString(page, ConfigurationDocGenerator.text());
         }
 
         assertThat(Files.readString(page))
-                .as("run the test with -Dweir.docs.write=true to write the page anew")
+                .as("run the test with -Dweir.docs.write=true to regenerate the page")
                 .isEqualTo(ConfigurationDocGenerator.text());
     }
 

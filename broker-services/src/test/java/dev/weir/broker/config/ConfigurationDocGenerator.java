@@ -1,29 +1,48 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.config;
 
-/// Writes `docs/configuration.md` from the lists of keys, so that the page cannot be wrong about
-/// them.
+/// Generates `docs/reference/configuration.md` from the key definitions. [BrokerConfigTest] checks
+/// that the page is up to date.
 final class ConfigurationDocGenerator {
 
     private ConfigurationDocGenerator() {}
 
-    /// The whole page, Markdown.
+    /// Returns the complete page as Markdown.
     static String text() {
         var page = new StringBuilder();
         page.append(
                 """
                 # Configuration
 
-                Generated from the code (`BrokerConfigKey`, and the metadata's `ConfigKey`); a test compares it. A node reads
-                one file, named by `weir server --config FILE`: lines `key=value` in UTF-8, comments after `#` at the start of a
-                line. The reader is strict: an unknown key, a missing one, a bad value or a key set twice ends the start with one
-                line that names file, line, key and cure.
+                This page lists the keys of a node's configuration file, the environment variables, and the dynamic keys that can be
+                changed while the cluster is running. It is generated from the code (`BrokerConfigKey` and `ConfigKeys`), and a test
+                checks that it is up to date.
 
-                ## Keys of the file
+                ## File format
 
-                They hold for the life of the process.
+                Each node reads one configuration file, which is given with `weir server --config FILE`. The file is UTF-8 text with one
+                `key=value` pair per line. A line that starts with `#` is a comment. Relative paths are resolved against the directory
+                of the file. Quotes around a value, `~`, variables such as `$HOME`, and comments after a value are rejected.
 
-                | key | type | default | values | what it does |
+                The node does not start if a key is unknown or set twice, a required key is missing, or a value is invalid. It prints
+                a one-line error that gives the file, the line, the key and how to correct the problem.
+
+                ## Durations and sizes
+
+                In configuration files, commands, the console and the gRPC API, a duration or a size can be a whole number followed by a
+                unit, for example `retention.ms=7d` or `retention.bytes=10GiB`.
+
+                - The units for durations are `ms`, `s`, `m` (minutes), `h` and `d`.
+                - The units for sizes are `B`, `KiB`, `MiB`, `GiB` and `TiB`.
+
+                Ambiguous units such as `M` and `GB` are rejected. Values are stored as plain numbers. Requests over the Kafka protocol
+                must use plain numbers.
+
+                ## Node configuration
+
+                A node reads these keys when it starts. A change takes effect after a restart, unless the description says otherwise.
+
+                | key | type | default | values | description |
                 |---|---|---|---|---|
                 """);
         for (var key : BrokerConfigKey.all()) {
@@ -41,44 +60,48 @@ final class ConfigurationDocGenerator {
 
                 ## Former names
 
-                A key under its former name is still read, with a warning. Setting it under both names is an error. The
-                [changelog](../CHANGELOG.md#renamed-public-names) lists the names.
+                Some keys have been renamed; the [changelog](../../CHANGELOG.md#renamed-public-names) lists them. A node still accepts
+                the former name of a key and logs a warning. Setting a key under both names is an error.
 
-                `message.max.bytes` used to limit gRPC messages. If a file sets it and not `grpc.max.message.bytes`, the node logs a warning and:
+                `message.max.bytes` has changed its meaning. It used to limit the size of gRPC messages, which `grpc.max.message.bytes`
+                does now. It now limits the size of record batches, as in Kafka. If a file sets `message.max.bytes` but not
+                `grpc.max.message.bytes`, the node logs a warning and interprets the value as follows:
 
-                - reads it as `grpc.max.message.bytes` if the file also has `batch.max.bytes`, or if the value is above 32 MiB;
-                - otherwise reads it as the batch limit, and raises the gRPC limit to the same value if it is above 4 MiB. Like every topic default in a
-                  file, it does not change the limit of an existing cluster; health reports `TOPIC_DEFAULTS_DIFFER` if the two differ.
+                - If the file also sets `batch.max.bytes`, or if the value is above 32 MiB, the value is the gRPC limit.
+                - Otherwise, the value is the batch limit. If it is above 4 MiB, the gRPC limit is raised to the same value.
 
-                ## The environment
+                Like any other topic default in a file, the batch limit has no effect on an existing cluster. If the file and the
+                cluster have different values, the health check reports `TOPIC_DEFAULTS_DIFFER`.
 
-                Read by the program, not by the file:
+                ## Environment variables
 
-                | variable | default | what it does |
+                These settings are read from the environment and cannot be set in the configuration file.
+
+                | variable | default | description |
                 |---|---|---|
-                | `WEIR_HEAP` | `512m` for `server`, `256m` for each of several nodes of `dev`, 128m to 512m for other commands | The JVM's heap, as in `-Xmx`. Shares of memory, such as `in.flight.memory.percent`, are shares of it. |
-                | `WEIR_JVM_OPTS` | - | More options for the JVM, behind the usual ones; for the nodes of `dev` too. Sizes of the heap in it, such as `-Xmx1g` or `-XX:MaxRAMPercentage=50`, take the place of `WEIR_HEAP`. |
-                | `WEIR_LOG_LEVEL` | nothing is logged | How much a command other than `server` logs to standard error: the words of `logging.level`. |
-                | `WEIR_DEBUG` | - | Set to anything: an error line is followed by its stack trace. |
-                | `WEIR_BOOTSTRAP` | `127.0.0.1:9400` | What commands take for `--bootstrap` when it is not given. |
-                | `WEIR_CACHE_DIR` | `/usr/local/lib/weir` if there is one, else `$XDG_CACHE_HOME/weir`, else `~/.cache/weir` | Where the one-file program unpacks itself, once a version: 240 MB. If it cannot, it says so and takes a directory below `TMPDIR`, else `/tmp`. `./weir` keeps it in `broker-node/target`. |
-                | `WEIR_SHARED_DIR` | `/usr/local/lib/weir` | Another directory in place of that one, where its owner unpacks for all users; empty: none. |
-                | `JDK25_HOME` | - | For a build: where a JDK 25 is, if `JAVA_HOME` is another one. |
+                | `WEIR_HEAP` | `512m` for `weir server`; `256m` per node for `weir dev` with several nodes; `128m` to `512m` for other commands | The size of the JVM heap, in the syntax of `-Xmx`. Memory percentages, such as `in.flight.memory.percent`, are relative to this size. |
+                | `WEIR_JVM_OPTS` | - | Additional JVM options, which are appended to the default options. They also apply to the nodes that `weir dev` starts. If they set a heap size, for example with `-Xmx1g` or `-XX:MaxRAMPercentage=50`, `WEIR_HEAP` is ignored. |
+                | `WEIR_LOG_LEVEL` | no logging | The level at which commands other than `weir server` log to standard error. It takes the same values as `logging.level`. |
+                | `WEIR_DEBUG` | - | If set to any value, a command that fails prints the stack trace after the error message. |
+                | `WEIR_BOOTSTRAP` | `127.0.0.1:9400` | The default value of the `--bootstrap` option. |
+                | `WEIR_CACHE_DIR` | the shared directory (`WEIR_SHARED_DIR`) if it is usable; otherwise `$XDG_CACHE_HOME/weir`, or `~/.cache/weir` | The directory into which the single-file `weir` binary unpacks itself. Each version is unpacked once and takes 240 MB. If unpacking fails, the binary prints a warning and uses a directory under `TMPDIR`, or under `/tmp` if `TMPDIR` is not set. The `./weir` script in the source tree uses `broker-node/target/unpacked`. |
+                | `WEIR_SHARED_DIR` | `/usr/local/lib/weir` | An existing directory in which one unpacked copy of the binary is shared by all users. The owner of the directory unpacks the copy by running the binary. An empty value disables the shared directory. |
+                | `JDK25_HOME` | - | The JDK 25 installation that the build uses if `JAVA_HOME` does not point to a JDK 25. |
 
-                ## Keys that change while the cluster runs
+                ## Dynamic configuration
 
-                These values are stored in the cluster's metadata, so all replicas of a topic use the same ones. The first that is set applies:
+                The keys in this section can be changed while the cluster is running. Their values are stored in the cluster metadata,
+                so all replicas of a topic use the same values. The `scope` column lists the levels at which a key can be set. If a key
+                is set at several levels, the first value in this list applies:
 
-                1. The topic's value: `weir topic create|alter TOPIC --config KEY=VALUE`.
-                2. The nodes' values: `weir broker alter NODE --config KEY=VALUE`. If nodes differ, the value that keeps the most records applies on all.
-                3. The cluster's value: `weir cluster config --config KEY=VALUE`.
-                4. The value that the cluster took from the files of its founding nodes (source `file`). Editing a file later changes nothing; see
-                   [topic defaults](operations.md#topic-defaults).
+                1. The topic's value, which is set with `weir topic create|alter TOPIC --config KEY=VALUE`.
+                2. The broker's value, which is set with `weir broker alter NODE --config KEY=VALUE`. If brokers have different values
+                   for a topic setting, the value that retains the most records applies on all brokers.
+                3. The cluster's value, which is set with `weir cluster config --config KEY=VALUE`.
+                4. The value that was read from the configuration files of the initial nodes when the cluster was created (shown with
+                   the source `file`). Later edits to the files have no effect; see
+                   [topic defaults](../guides/operations.md#topic-defaults).
                 5. The default in the table.
-
-                In files, commands, the console and the gRPC API, a duration may end in `ms`, `s`, `m` (minutes), `h` or `d`, and a size in `B`, `KiB`, `MiB`,
-                `GiB` or `TiB`: `retention.ms=7d`, `retention.bytes=10GiB`. The number must be whole. Ambiguous units such as `M` and `GB` are rejected. Values are
-                stored as plain numbers, and Kafka's protocol accepts only those.
 
                 """);
         page.append(DynamicConfigKeys.table());

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
+/// Tests that configuration files that use the former names of keys still load, with a warning.
 class DeprecatedKeysTest {
 
     @TempDir Path directory;
@@ -48,8 +49,8 @@ class DeprecatedKeysTest {
                                 .formatted(file(), former, current));
     }
 
-    /// The columns are the lines of the file, the batch limit, the default that the file gives to
-    /// topics, the gRPC limit and the number of warnings.
+    /// The columns are the lines of the file, and the expected batch limit, topic default, gRPC
+    /// limit and number of warnings.
     @ParameterizedTest
     @CsvSource({
         "'', 1048588, , 4194304, 0",

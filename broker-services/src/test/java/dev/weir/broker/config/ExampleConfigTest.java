@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
+/// Checks that every example configuration file in `packaging/examples` loads.
 class ExampleConfigTest {
 
     private static final Path EXAMPLES = Path.of("../packaging/examples");

@@ -10,9 +10,10 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
 
+/// Tests that [LoopbackCheck] rejects loopback addresses when the node has peers on other machines.
 class LoopbackCheckTest {
 
-    /// Reserved for documentation (RFC 5737), so no machine that runs the tests has it.
+    /// An address that is reserved for documentation (RFC 5737), so it is never a local address.
     private static final String REMOTE = "203.0.113.7";
 
     @Test
@@ -52,13 +53,13 @@ class LoopbackCheckTest {
 
     @Test
     void acceptsLoopbackWhenAPeerDoesNotResolve() {
-        // A label has at most 63 characters, so the lookup fails without a query.
+        // A DNS label has at most 63 characters, so the lookup fails without a query.
         check("quorum.voters", voter("x".repeat(64) + ".invalid"));
     }
 
     @Test
     void describesHostThatResolvesToLoopback() {
-        // This number is another spelling of 127.0.1.1 and needs no resolver.
+        // This number is the decimal form of 127.0.1.1 and needs no DNS lookup.
         assertThat(LoopbackCheck.misleadingName("key", new HostPort("2130706689", 9401)))
                 .hasValueSatisfying(text -> assertThat(text).contains("127.0.1.1", "/etc/hosts"));
         assertThat(LoopbackCheck.misleadingName("key", new HostPort("127.0.0.1", 9401))).isEmpty();

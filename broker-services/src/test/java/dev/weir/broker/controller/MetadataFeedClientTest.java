@@ -29,7 +29,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
-/// A broker that is fed by the only voter there is.
+/// Tests how [MetadataFeedClient] recovers from failures, using a single fake voter over an
+/// in-process transport.
 class MetadataFeedClientTest {
 
     private static final List<Endpoint> VOTER = List.of(new Endpoint("voter", 1));
@@ -86,7 +87,7 @@ class MetadataFeedClientTest {
         return InProcessChannelBuilder.forName(name).build();
     }
 
-    /// Sends the whole image, and leaves the stream open.
+    /// A voter that sends a complete metadata image and leaves the stream open.
     private final class FakeVoter extends MetadataFeedServiceGrpc.MetadataFeedServiceImplBase {
 
         @Override
@@ -100,7 +101,7 @@ class MetadataFeedClientTest {
         }
     }
 
-    /// Fails to take the first image.
+    /// A receiver that throws an exception for the first image.
     private final class FailOnceReceiver implements MetadataFeedClient.Receiver {
 
         @Override
@@ -111,7 +112,7 @@ class MetadataFeedClientTest {
         @Override
         public void onImage(ClusterImage image) {
             if (images.incrementAndGet() == 1) {
-                throw new IllegalStateException("not taken");
+                throw new IllegalStateException("injected failure");
             }
             imageReceived.countDown();
         }

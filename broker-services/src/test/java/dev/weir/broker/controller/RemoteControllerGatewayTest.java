@@ -38,7 +38,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/// Node 1 looks for the controller, which is on node 2 or 3, or here.
+/// Tests how [RemoteControllerGateway] on node 1 finds the active controller and retries commands.
+/// Each node has a [ScriptedController]; nodes 2 and 3 are reached over gRPC.
 class RemoteControllerGatewayTest {
 
     private static final UUID INCARNATION = new UUID(1, 1);
@@ -219,7 +220,7 @@ class RemoteControllerGatewayTest {
                         () ->
                                 ControllerServiceGrpc.newBlockingStub(channels.get(2))
                                         .submit(newer.build()))
-                .hasMessageStartingWith("UNIMPLEMENTED: node 2 runs another version of Weir");
+                .hasMessageStartingWith("UNIMPLEMENTED: node 2 runs a different version of Weir");
         assertThat(controller(2).commands).isEmpty();
     }
 
@@ -253,18 +254,19 @@ class RemoteControllerGatewayTest {
             session.heartbeat(Heartbeat.of(1, 0));
             await(() -> controller(2).heartbeats.get() >= 1);
 
-            // A new leader, whose activation this node's image shows.
+            // This node learns of a new leader from its metadata image.
             setLeader(3);
             gateway.onPossibleLeaderChange();
             await(() -> controller(3).sessions.get() == 1 && controller(2).sessions.get() == 0);
 
-            // A leader that dies: the stream breaks, and the next one is found without a sign.
+            // The leader dies. The stream breaks, and the gateway finds the next leader without
+            // being notified.
             servers.get(3).shutdownNow();
             await(() -> controller(3).sessions.get() == 0);
             setLeader(2);
             await(() -> controller(2).sessions.get() == 1);
 
-            // This node itself: the local session was there all the time.
+            // This node becomes the leader. Its local session has been open from the start.
             setLeader(1);
             gateway.onPossibleLeaderChange();
             await(() -> controller(2).sessions.get() == 0);
@@ -279,7 +281,7 @@ class RemoteControllerGatewayTest {
         try (var session = gateway.openSession(1, INCARNATION)) {
             await(() -> controller(2).sessions.get() == 1);
 
-            // This node has not heard of it; the old leader has.
+            // The former leader has learned of the new leader, but this node has not.
             knownLeaders.put(1, OptionalInt.empty());
             knownLeaders.put(2, OptionalInt.of(3));
             knownLeaders.put(3, OptionalInt.of(3));
@@ -315,7 +317,9 @@ class RemoteControllerGatewayTest {
     private static void await(BooleanSupplier condition) {
         long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
         while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime()).as("waited in vain").isLessThan(deadlineNs);
+            assertThat(System.nanoTime())
+                    .as("timed out waiting for the condition")
+                    .isLessThan(deadlineNs);
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
         }
     }

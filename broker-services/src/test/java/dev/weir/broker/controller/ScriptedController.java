@@ -18,7 +18,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// One node's controller: decides while it is told that it leads, and remembers what it heard.
+/// A fake controller that records commands, sessions and heartbeats. It commits commands while
+/// `isActive` is set, and otherwise responds with `NotController`.
 final class ScriptedController implements ControllerGateway {
 
     final List<ControllerCommand> commands = new CopyOnWriteArrayList<>();

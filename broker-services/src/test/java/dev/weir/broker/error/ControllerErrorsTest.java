@@ -7,6 +7,7 @@ import dev.weir.metadata.controller.core.CommandOutcome;
 
 import org.junit.jupiter.api.Test;
 
+/// Tests how [ControllerErrors] maps the outcomes of controller commands to API errors.
 class ControllerErrorsTest {
 
     @Test

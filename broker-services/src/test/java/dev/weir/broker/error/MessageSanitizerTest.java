@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
+/// Tests how [MessageSanitizer] escapes and truncates text for error messages.
 class MessageSanitizerTest {
 
     @Test

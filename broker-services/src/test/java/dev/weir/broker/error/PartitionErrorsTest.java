@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.OptionalInt;
 
+/// Tests how [PartitionErrors] maps the outcomes of partition requests to API errors.
 class PartitionErrorsTest {
 
     private final PartitionErrors errors = new PartitionErrors("orders", 0, OptionalInt.empty());

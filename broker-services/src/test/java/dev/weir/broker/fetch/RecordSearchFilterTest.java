@@ -21,6 +21,8 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 
+/// Tests the syntax and matching of [RecordSearchFilter], and its limits on expensive filters and
+/// records.
 @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class RecordSearchFilterTest {
 

@@ -31,6 +31,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Stream;
 
+/// Checks that group records survive a round trip through [GroupRecordCodec].
 class GroupRecordCodecTest {
 
     private static final TopicIdPartition PARTITION = new TopicIdPartition(new UUID(1, 2), 3);

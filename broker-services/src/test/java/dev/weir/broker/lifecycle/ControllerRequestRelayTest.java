@@ -10,6 +10,8 @@ import org.junit.jupiter.api.Test;
 import java.util.ArrayList;
 import java.util.UUID;
 
+/// Tests that [ControllerRequestRelay] buffers events until it is connected to the broker
+/// lifecycle.
 class ControllerRequestRelayTest {
 
     private static final UUID FIRST = new UUID(2, 1);

@@ -11,6 +11,8 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
+/// Tests how [StallMonitor] measures stalled executors and flushes, using a manual clock and task
+/// queues.
 class StallMonitorTest {
 
     private final ArrayDeque<Runnable> pool = new ArrayDeque<>();
@@ -41,7 +43,7 @@ class StallMonitorTest {
         assertThat(monitor.getAsLong()).isEqualTo(700);
         nowMs.addAndGet(700);
         assertThat(monitor.getAsLong()).isEqualTo(1_400);
-        // One probe at a time, however long it takes.
+        // Only one probe is queued at a time, however long it waits.
         assertThat(pool).hasSize(1);
 
         pool.remove().run();

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
+/// Tests the reservation and revocation of [FetchMemory] leases.
 class FetchMemoryTest {
 
     private static final int MB = 1_000_000;

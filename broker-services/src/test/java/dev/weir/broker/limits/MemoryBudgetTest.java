@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
+/// Tests how [MemoryBudget] admits, queues and rejects requests.
 class MemoryBudgetTest {
 
     private final MemoryBudget budget = new MemoryBudget(100);
@@ -85,7 +86,7 @@ class MemoryBudgetTest {
         budget.acquire(
                 40,
                 () -> {
-                    throw new IllegalStateException("planted");
+                    throw new IllegalStateException("injected failure");
                 });
         acquire(40, "b");
 
@@ -101,7 +102,7 @@ class MemoryBudgetTest {
         var one = new MemoryBudget(10_000);
         one.acquire(10_000, () -> {});
         for (int i = 0; i < 10_000; i++) {
-            // Each takes its part and gives it back at once.
+            // Each waiter releases its byte as soon as it is admitted.
             one.acquire(1, () -> one.release(1));
         }
 

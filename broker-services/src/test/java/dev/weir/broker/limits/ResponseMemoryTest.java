@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Test;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
+/// Tests how [ResponseMemory] limits and revokes the memory of responses.
 class ResponseMemoryTest {
 
     private final AtomicLong nowMs = new AtomicLong();

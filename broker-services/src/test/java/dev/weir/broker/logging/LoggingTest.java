@@ -25,7 +25,9 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
-@Isolated("where the process logs to is one for all: a class beside it would log into these lines")
+/// Tests log formats, escaping, filtering, rate limiting, and the handling of a blocked or failing
+/// output.
+@Isolated("logging is configured process-wide, so a concurrent test would write to this output")
 class LoggingTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -80,7 +82,7 @@ class LoggingTest {
         log.warn("another");
 
         assertThat(text().lines().filter(line -> line.contains("failed"))).hasSize(20);
-        assertThat(text()).containsOnlyOnce("are left out").contains("another");
+        assertThat(text()).containsOnlyOnce("are suppressed").contains("another");
         assertThat(text().lines().filter(line -> line.contains("went on"))).hasSize(1_000);
         nowNs.addAndGet(60_000_000_000L);
         log.warn("failed: {}", "a minute later");

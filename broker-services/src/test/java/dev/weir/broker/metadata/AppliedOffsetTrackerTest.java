@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.concurrent.TimeUnit;
 
+/// Tests waiting for a metadata offset with [AppliedOffsetTracker].
 class AppliedOffsetTrackerTest {
 
     private final AppliedOffsetTracker tracker = new AppliedOffsetTracker();

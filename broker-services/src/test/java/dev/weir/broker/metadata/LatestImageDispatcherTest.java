@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
+/// Tests that [LatestImageDispatcher] reports errors that its consumer throws.
 class LatestImageDispatcherTest {
 
     @Test

@@ -21,6 +21,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
+/// Tests how [ProducerIdAllocator] obtains blocks of IDs from a fake controller and bumps producer
+/// epochs.
 class ProducerIdAllocatorTest {
 
     private final ArrayDeque<CompletableFuture<CommandOutcome>> requests = new ArrayDeque<>();

@@ -34,6 +34,7 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.stream.Stream;
 
+/// Tests which replica changes [ReplicaAssignmentApplier] derives from successive metadata images.
 class ReplicaAssignmentApplierTest {
 
     private static final UUID TOPIC = new UUID(1, 1);

@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 
+/// Tests when [NodeChannels] reuses and replaces its gRPC channels to other nodes.
 class NodeChannelsTest {
 
     private final Map<Integer, Endpoint> addresses = new ConcurrentHashMap<>();
@@ -84,7 +85,7 @@ class NodeChannelsTest {
             var next = channel(2, Purpose.CONTROL);
             next.getState(true);
 
-            // Its own pause after the first failure would be a second.
+            // The old channel would wait for gRPC's reconnect backoff of one second.
             await(next, ConnectivityState.READY);
             assertThat(next).isNotSameAs(failing);
             assertThat(channel(2, Purpose.CONTROL)).isSameAs(next);
@@ -107,7 +108,7 @@ class NodeChannelsTest {
         long deadlineNs = System.nanoTime() + 20_000_000_000L;
         while (channel.getState(false) != state) {
             if (System.nanoTime() > deadlineNs) {
-                throw new AssertionError("not in 20 s: " + state);
+                throw new AssertionError("the channel did not reach " + state + " within 20 s");
             }
             LockSupport.parkNanos(1_000_000);
         }

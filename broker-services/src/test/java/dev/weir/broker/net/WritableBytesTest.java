@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 
 import java.io.ByteArrayInputStream;
 
+/// Tests that a record batch received over gRPC can be modified without copying it.
 class WritableBytesTest {
 
     @Test
@@ -39,7 +40,7 @@ class WritableBytesTest {
         assertThat(parsed.getRecordBatch().byteAt(7)).isEqualTo((byte) -1);
     }
 
-    /// As the network's streams are.
+    /// A stream that reports its length, as gRPC's network streams do.
     private static final class KnownLengthStream extends ByteArrayInputStream
             implements KnownLength {
 

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.concurrent.TimeUnit;
 
+/// Tests how long a rejected broker registration is reported as a problem.
 class RejectedRegistrationsTest {
 
     @Test

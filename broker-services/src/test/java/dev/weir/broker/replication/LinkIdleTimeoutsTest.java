@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.stream.LongStream;
 
+/// Tests how [LinkIdleTimeouts] adapts the idle timeout of replication streams.
 class LinkIdleTimeoutsTest {
 
     private static final ReplicationStream.Peer PEER =

@@ -30,6 +30,7 @@ import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
+/// Tests that [NodeInfoClient] reports the clocks of other nodes to the clock monitor.
 class NodeInfoClientTest {
 
     private static final int OTHER = 2;
@@ -48,7 +49,7 @@ class NodeInfoClientTest {
                 .contains("node 2's is 30 days ahead");
     }
 
-    /// Has the other node say what its clock shows.
+    /// Queries a fake peer whose wall clock shows `otherWallMs`.
     private static void queryPeer(ClockMonitor clock, long otherWallMs) throws Exception {
         var name = UUID.randomUUID().toString();
         var server = startPeer(name, otherWallMs);

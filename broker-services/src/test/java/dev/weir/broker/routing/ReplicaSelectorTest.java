@@ -26,12 +26,14 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 
+/// Tests how [ReplicaSelector] chooses a preferred read replica in the consumer's rack.
 class ReplicaSelectorTest {
 
     private static final TopicIdPartition PARTITION = new TopicIdPartition(new UUID(1, 1), 0);
     private static final int LEADER = 1;
 
-    /// Node 1 leads from rack a; 2 and 3 are in rack b, 4 is in rack c and lags.
+    /// Returns an image in which the leader, node 1, is in rack a, nodes 2 and 3 are in rack b, and
+    /// node 4 is in rack c and out of sync.
     private static ClusterImage image(MetadataRecord... later) {
         var records = new ArrayList<MetadataRecord>();
         var racks = List.of("a", "b", "b", "c");

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
+/// Tests that a hung file system does not block [DiskSpaceReader].
 class DiskSpaceReaderTest {
 
     @Test

@@ -29,9 +29,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 
+/// Tests which unreachable client addresses [PeerMonitor] reports.
 class PeerMonitorTest {
 
-    /// Not written as loopback, so it is probed, but the connection stays on this machine.
+    /// A closed port. The address is probed because it is not a loopback address, but the
+    /// connection stays on this machine.
     private static final Endpoint CLOSED = new Endpoint("0.0.0.0", 1);
 
     @Test
@@ -56,7 +58,8 @@ class PeerMonitorTest {
         }
     }
 
-    /// Returns nodes 1 and up with these internal hosts, and a client address that is closed.
+    /// Returns an image with one node for each internal host, numbered from 1. Every node's client
+    /// address is a closed port.
     private static ClusterImage image(String... internalHosts) {
         var records = new ArrayList<MetadataRecord>();
         for (int node = 1; node <= internalHosts.length; node++) {

@@ -29,18 +29,19 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/// One change of the metadata as a sentence: who did what, and what was before.
+/// A human-readable description of one entry in the metadata history, such as "alice deleted topic
+/// orders".
 ///
-/// @param text on one line
-/// @param detail what else is to be known; may be empty
-/// @param topics that it is about
-/// @param nodes that it is about
+/// @param text a one-line summary
+/// @param detail additional information; may be empty
+/// @param topics the names of the affected topics
+/// @param nodes the IDs of the affected nodes
 public record ChangeDescription(
         String text, String detail, List<String> topics, List<Integer> nodes) {
 
     private static final String ANONYMOUS = "anonymous";
 
-    /// @return empty for what only concerns the cluster's own bookkeeping
+    /// Describes a history entry, or returns empty if it is only internal bookkeeping.
     public static Optional<ChangeDescription> of(MetadataHistoryEntry change) {
         var records = change.batch().records();
         var actor = actor(change.batch().author());
@@ -53,7 +54,10 @@ public record ChangeDescription(
                             .map(
                                     topic ->
                                             topic(
-                                                    actor + " made " + name + describeSize(topic),
+                                                    actor
+                                                            + " created topic "
+                                                            + name
+                                                            + describeSize(topic),
                                                     name));
             case TopicDeleted(var id) ->
                     change.before().topics().topic(id).map(topic -> topicDeleted(actor, topic));
@@ -62,7 +66,7 @@ public record ChangeDescription(
             case ConfigSet _, ConfigRemoved _ -> Optional.of(configs(actor, records, change));
             case RecordsDeleted deleted ->
                     name(deleted.topicId(), change)
-                            .map(name -> topic(actor + " deleted records of " + name, name));
+                            .map(name -> topic(actor + " deleted records from " + name, name));
             case PartitionChanged _ -> PartitionChangeSummary.of(records, change);
             default -> ofNode(actor, first, change.before());
         };
@@ -72,9 +76,9 @@ public record ChangeDescription(
         return author.map(
                         changeAuthor ->
                                 changeAuthor.principal().equals(ANONYMOUS)
-                                        ? "Somebody at "
+                                        ? "An anonymous client at "
                                                 + (changeAuthor.host().isEmpty()
-                                                        ? "?"
+                                                        ? "an unknown address"
                                                         : changeAuthor.host())
                                         : changeAuthor.principal())
                 .orElse("The cluster");
@@ -96,7 +100,7 @@ public record ChangeDescription(
 
     private static ChangeDescription topicDeleted(String actor, TopicImage topic) {
         return new ChangeDescription(
-                actor + " deleted " + topic.name(),
+                actor + " deleted topic " + topic.name(),
                 "It had " + describeSize(topic).substring(2) + ".",
                 List.of(topic.name()),
                 List.of());
@@ -113,15 +117,16 @@ public record ChangeDescription(
                         topic ->
                                 topic(
                                         actor
-                                                + " gave "
+                                                + " expanded "
                                                 + topic.name()
-                                                + " "
+                                                + " to "
                                                 + FindingText.partitions(topic.partitions().size())
                                                 + before.map(
                                                                 previous ->
-                                                                        ", not "
+                                                                        " (was "
                                                                                 + previous.partitions()
-                                                                                        .size())
+                                                                                        .size()
+                                                                                + ")")
                                                         .orElse(""),
                                         topic.name()));
     }
@@ -146,7 +151,7 @@ public record ChangeDescription(
                                         + " to its default"
                                         + previousValue(scope, key, change.before()));
                 default -> {
-                    // Nothing else comes with settings.
+                    // A configuration change contains no other record types.
                 }
             }
         }
@@ -177,11 +182,12 @@ public record ChangeDescription(
     private static String previousValue(ConfigScope scope, String key, ClusterImage before) {
         return before.configs()
                 .explicitValue(scope, key)
-                .map(old -> ", not " + value(key, old))
+                .map(old -> " (was " + value(key, old) + ")")
                 .orElse("");
     }
 
-    /// `14 days` for a time in milliseconds.
+    /// Formats a configuration value. A positive value in milliseconds becomes a duration such as
+    /// `14 days`.
     private static String value(String key, String value) {
         try {
             return key.endsWith(".ms") && Long.parseLong(value) > 0
@@ -206,20 +212,21 @@ public record ChangeDescription(
             case BrokerRegistered(var registration) -> {
                 int node = registration.nodeId();
                 boolean isKnown = before.brokers().broker(node).isPresent();
-                yield node("Node " + node + (isKnown ? " started again" : " joined"), node);
+                yield node("Node " + node + (isKnown ? " restarted" : " joined"), node);
             }
-            case BrokerFenced(int node, _) -> node("Node " + node + " is not heard", node);
-            case BrokerUnfenced(int node, _) -> node("Node " + node + " serves", node);
+            case BrokerFenced(int node, _) -> node("Node " + node + " was fenced", node);
+            case BrokerUnfenced(int node, _) -> node("Node " + node + " was unfenced", node);
             case BrokerShutdownStarted(int node, _) ->
-                    node("Node " + node + " is being stopped", node);
+                    node("Node " + node + " began shutting down", node);
             case BrokerRemoved(int node, _) -> node(actor + " removed node " + node, node);
-            case DirectoryFailed(int node, _) -> node("A disk of node " + node + " failed", node);
+            case DirectoryFailed(int node, _) ->
+                    node("A data directory of node " + node + " failed", node);
             case DirectoryRestored(int node, _) ->
-                    node("A disk of node " + node + " is back", node);
+                    node("A data directory of node " + node + " was restored", node);
             case FeatureLevelSet(_, int level) ->
                     Optional.of(
                             new ChangeDescription(
-                                    "The cluster speaks version " + level,
+                                    "The cluster's feature level was set to " + level,
                                     "",
                                     List.of(),
                                     List.of()));

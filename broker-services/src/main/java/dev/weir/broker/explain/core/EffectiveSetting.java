@@ -5,12 +5,13 @@ import dev.weir.metadata.config.ConfigResolver;
 
 import java.util.Locale;
 
-/// A setting that decided something.
+/// A configuration key, with its effective value and source, that is cited in a [Finding] as part
+/// of the explanation.
 ///
-/// @param source where the value comes from
+/// @param source the level at which the value is set
 public record EffectiveSetting(String name, String value, ConfigResolver.Source source) {
 
-    /// As in a sentence.
+    /// Returns the setting as `name=value (source)`.
     String text() {
         return name + "=" + value + " (" + source.name().toLowerCase(Locale.ROOT) + ")";
     }

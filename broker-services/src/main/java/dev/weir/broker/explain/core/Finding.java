@@ -6,14 +6,15 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/// One thing that explains why something is as it is. Immutable.
+/// One diagnosis that `weir explain` reports about a partition, record or consumer group: a code, a
+/// cause and an optional remedy. Immutable.
 ///
-/// @param nodes whom it is about; may be empty
-/// @param cause why, on one line
-/// @param advice what to do, on one line; empty: nothing
-/// @param command a command line that does it; empty: there is none
-/// @param settings that decided it
-/// @param measures its numbers, for programs
+/// @param nodes the IDs of the nodes involved; may be empty
+/// @param cause a one-line explanation
+/// @param advice a one-line remedy; empty if there is none
+/// @param command a command line for the remedy or for further diagnosis; empty if there is none
+/// @param settings the configuration values that contributed to the finding
+/// @param measures machine-readable numbers from the explanation
 public record Finding(
         FindingCode code,
         List<Integer> nodes,
@@ -23,19 +24,20 @@ public record Finding(
         List<EffectiveSetting> settings,
         Map<Measure, Long> measures) {
 
-    /// What a number says.
+    /// The meaning of a number in a finding.
     public enum Measure {
-        /// How many records it is about.
+        /// The number of affected records.
         RECORDS,
-        /// Where something ends or goes on; see the code.
+        /// An offset, whose meaning depends on the finding's code.
         OFFSET,
-        /// For how long it has been so, in milliseconds.
+        /// A duration in milliseconds, either elapsed or remaining, depending on the finding's
+        /// code.
         DURATION_MS,
-        /// How many replicas have to be in sync.
+        /// The number of replicas that must be in sync.
         REPLICAS_NEEDED
     }
 
-    /// Copies.
+    /// Copies the collections.
     public Finding {
         nodes = List.copyOf(nodes);
         settings = List.copyOf(settings);
@@ -46,22 +48,22 @@ public record Finding(
         return new Finding(code, List.copyOf(nodes), cause, "", "", List.of(), Map.of());
     }
 
-    /// The same with what to do.
+    /// Returns a copy with the given remedy.
     Finding withAdvice(String newAdvice) {
         return new Finding(code, nodes, cause, newAdvice, command, settings, measures);
     }
 
-    /// The same with the command that does it.
+    /// Returns a copy with the given command line.
     Finding withCommand(String newCommand) {
         return new Finding(code, nodes, cause, advice, newCommand, settings, measures);
     }
 
-    /// The same with what decided it.
+    /// Returns a copy with the given settings.
     Finding withSettings(List<EffectiveSetting> newSettings) {
         return new Finding(code, nodes, cause, advice, command, newSettings, measures);
     }
 
-    /// The same with one more number.
+    /// Returns a copy with an additional measure.
     Finding withMeasure(Measure measure, long value) {
         var extended = new EnumMap<Measure, Long>(Measure.class);
         extended.putAll(measures);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.explain.core;
 
-/// What was found. `explain.proto` has the same names, and says what each means.
+/// The machine-readable type of a [Finding] that `weir explain` reports. `explain.proto` defines
+/// the same names and documents each one.
 public enum FindingCode {
     HEALTHY,
     NO_CONTROLLER,

@@ -4,16 +4,15 @@ package dev.weir.broker.explain.core;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
-import java.util.stream.Collectors;
 
-/// Numbers and nodes as people say them. Stateless.
+/// Formats node lists, counts and durations for human-readable diagnostic messages. Stateless.
 public final class FindingText {
 
     private static final long MINUTE_MS = 60_000;
     private static final long HOUR_MS = 60 * MINUTE_MS;
     private static final long DAY_MS = 24 * HOUR_MS;
 
-    /// So that a line stays one, however many there are.
+    /// Limits the length of a line, regardless of the number of names.
     private static final int MAX_LISTED_NAMES = 5;
 
     private static final String SHELL_SAFE_CHARS =
@@ -21,17 +20,18 @@ public final class FindingText {
 
     private FindingText() {}
 
-    /// `node 1`, `nodes 1 and 2`.
+    /// Formats node IDs as `node 1` or `nodes 1 and 2`.
     public static String nodes(Collection<Integer> nodes) {
         return (nodes.size() == 1 ? "node " : "nodes ") + join(nodes, " and ");
     }
 
-    /// `node 1`, `node 1 or 2`.
+    /// Formats node IDs as `node 1` or `node 1 or 2`.
     static String anyOf(Collection<Integer> nodes) {
         return "node " + join(nodes, " or ");
     }
 
-    /// `nodes 1 and 2` if all are meant, `node 1 or 2`, `2 of nodes 1 and 2 and 3`.
+    /// Formats a choice of `count` nodes: `nodes 1 and 2` for all, `node 1 or 2` for one, otherwise
+    /// `2 of nodes 1, 2 and 3`.
     static String someOf(int count, Collection<Integer> nodes) {
         if (count == nodes.size()) {
             return nodes(nodes);
@@ -39,12 +39,12 @@ public final class FindingText {
         return count == 1 ? anyOf(nodes) : count + " of " + nodes(nodes);
     }
 
-    /// `1 record`, `2 records`.
+    /// Formats a count as `1 record` or `2 records`.
     public static String records(long count) {
         return count == 1 ? "1 record" : count + " records";
     }
 
-    /// `800 ms`, `2.5 s`, `17 min`, `5 h`, `6 days`.
+    /// Formats a duration, such as `800 ms`, `2.5 s`, `17 min`, `5 h` or `6 days`.
     public static String duration(long ms) {
         if (ms < 1_000) {
             return ms + " ms";
@@ -55,43 +55,45 @@ public final class FindingText {
         if (ms < 2 * HOUR_MS) {
             return ms / MINUTE_MS + " min";
         }
-        // Nearly seven days are no six.
+        // Round days to the nearest, so that almost seven days is not shown as six.
         return ms < 2 * DAY_MS ? ms / HOUR_MS + " h" : (ms + DAY_MS / 2) / DAY_MS + " days";
     }
 
-    /// The same, with seconds rounded up to whole ones.
+    /// Like [#duration], but rounds a duration below two minutes up to whole seconds.
     public static String roundedDuration(long ms) {
         return ms < 2 * MINUTE_MS ? (ms + 999) / 1_000 + " s" : duration(ms);
     }
 
-    /// As a shell takes it: whoever names things must not write commands.
+    /// Quotes text for a POSIX shell, so that a user-chosen name cannot inject commands into a
+    /// suggested command line.
     public static String shellQuote(String text) {
         boolean isPlain = text.chars().allMatch(c -> SHELL_SAFE_CHARS.indexOf(c) >= 0);
         return isPlain ? text : "'" + text.replace("'", "'\\''") + "'";
     }
 
-    /// `1 partition`, `2,000 partitions`.
+    /// Formats a count as `1 partition` or `2,000 partitions`.
     public static String partitions(int count) {
         return count == 1 ? "1 partition" : count(count) + " partitions";
     }
 
-    /// `1,468`.
+    /// Formats a number with thousands separators, such as `1,468`.
     public static String count(long number) {
         return String.format(Locale.ROOT, "%,d", number);
     }
 
-    /// With a large first letter.
+    /// Converts the first character to upper case.
     public static String capitalize(String text) {
         return text.isEmpty() ? text : Character.toUpperCase(text.charAt(0)) + text.substring(1);
     }
 
-    /// The same with a full stop.
+    /// Capitalizes text and ends it with a full stop.
     public static String sentence(String text) {
         var start = capitalize(text);
         return start.isEmpty() || start.endsWith(".") ? start : start + ".";
     }
 
-    /// `a, b and c`; of many only the first: `a, b, c and 17 more`.
+    /// Joins names as `a, b and c`. A long list is cut to its first five names, followed by a count
+    /// such as `and 17 more`.
     public static String abbreviatedList(List<String> names) {
         if (names.size() > MAX_LISTED_NAMES + 1) {
             return String.join(", ", names.subList(0, MAX_LISTED_NAMES))
@@ -105,7 +107,11 @@ public final class FindingText {
                 : String.join(", ", names.subList(0, last)) + " and " + names.get(last);
     }
 
-    private static String join(Collection<Integer> nodes, String separator) {
-        return nodes.stream().sorted().map(String::valueOf).collect(Collectors.joining(separator));
+    /// Joins the IDs with commas, and the last two with `conjunction`.
+    private static String join(Collection<Integer> nodes, String conjunction) {
+        var ids = nodes.stream().sorted().map(String::valueOf).toList();
+        return ids.size() < 2
+                ? String.join("", ids)
+                : String.join(", ", ids.subList(0, ids.size() - 1)) + conjunction + ids.getLast();
     }
 }

@@ -9,13 +9,16 @@ import dev.weir.replica.core.LogBounds;
 
 import java.util.Map;
 
-/// Everything that a consumer group is judged by. Immutable.
+/// A snapshot of a consumer group and of its partitions' offsets, from which [GroupFindings]
+/// diagnoses the group. Immutable.
 ///
-/// @param group as its coordinator has it
-/// @param image the coordinator's newest; partitions of topics that it lacks are left out
-/// @param bounds what can be read of the group's partitions, as far as their leaders told
-/// @param offsetsRetention how long offsets outlive the last member and the last commit
-/// @param now when it is judged, by the coordinator's clocks
+/// @param group the group's state on its coordinator
+/// @param image the coordinator's latest metadata image; partitions of topics that it lacks are
+///   ignored
+/// @param bounds the readable offset range of each partition whose leader responded
+/// @param offsetsRetention how long offsets are retained after the last member has left and the
+///   last commit was made
+/// @param now the time of the snapshot, on the coordinator's clocks
 public record GroupFacts(
         GroupSnapshot group,
         ClusterImage image,
@@ -23,7 +26,7 @@ public record GroupFacts(
         EffectiveSetting offsetsRetention,
         GroupTime now) {
 
-    /// Copies.
+    /// Copies the bounds.
     public GroupFacts {
         bounds = Map.copyOf(bounds);
     }

@@ -6,14 +6,13 @@ import dev.weir.broker.explain.core.Finding.Measure;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Why a consumer group does not read, is behind or does not settle.
+/// Diagnoses why a consumer group is not consuming, is lagging or is still rebalancing, for `weir
+/// explain group`.
 public final class GroupFindings {
 
     private GroupFindings() {}
 
-    /// What there is to say, what weighs most first.
-    ///
-    /// @return never empty
+    /// Returns the findings for a group, most important first. The list is never empty.
     public static List<Finding> of(GroupFacts facts) {
         var findings = new ArrayList<Finding>();
         if (facts.group().members().isEmpty()) {
@@ -30,9 +29,10 @@ public final class GroupFindings {
         return findings;
     }
 
-    /// Nobody knows of the group.
+    /// Returns the finding for a group that does not exist.
     ///
-    /// @param offsetsRetention how long offsets outlive the last member and the last commit
+    /// @param offsetsRetention how long offsets are retained after the last member has left and the
+    ///   last commit was made
     public static List<Finding> unknown(String group, EffectiveSetting offsetsRetention) {
         return List.of(
                 Finding.of(
@@ -40,34 +40,34 @@ public final class GroupFindings {
                                 List.of(),
                                 "there is no group \""
                                         + group
-                                        + "\": nobody joined it or committed for it, or it was"
-                                        + " deleted, or forgotten by "
+                                        + "\": it never had members or commits, was deleted, or"
+                                        + " expired under "
                                         + offsetsRetention.text())
-                        .withAdvice("this shows the groups there are")
+                        .withAdvice("list the existing groups")
                         .withCommand("weir group list")
                         .withSettings(List.of(offsetsRetention)));
     }
 
-    /// The group's coordinator told nothing.
+    /// Returns the finding for a group whose coordinator did not respond.
     ///
-    /// @param topic in which the group is written down
-    /// @param partition of it; its leader coordinates the group
-    /// @param cause for people
+    /// @param topic the topic that stores the group's state
+    /// @param partition the partition of that topic whose leader is the coordinator
+    /// @param cause a human-readable reason
     public static List<Finding> coordinatorUnresponsive(String topic, int partition, String cause) {
         return List.of(
                 Finding.of(
                                 FindingCode.GROUP_COORDINATOR_UNRESPONSIVE,
                                 List.of(),
-                                "the group's coordinator does not tell: "
+                                "the group's coordinator is not responding: "
                                         + cause
-                                        + "; until it does, members are given nothing new, and"
-                                        + " commits wait")
+                                        + "; until it does, members get no new assignments and"
+                                        + " commits are delayed")
                         .withAdvice(
-                                "whoever leads "
+                                "the coordinator is the leader of "
                                         + topic
                                         + "-"
                                         + partition
-                                        + " coordinates the group; this says what is wrong there")
+                                        + "; check that partition")
                         .withCommand("weir explain partition " + topic + " " + partition));
     }
 
@@ -78,10 +78,10 @@ public final class GroupFindings {
         return Finding.of(
                 FindingCode.GROUP_HEALTHY,
                 List.of(),
-                (members == 1 ? "1 member has " : members + " members have ")
+                (members == 1 ? "1 member owns " : members + " members own ")
                         + FindingText.partitions(facts.group().owners().size())
                         + (uncommitted.isEmpty()
-                                ? ", and the group has read everything"
+                                ? ", and the group has no lag"
                                 : "; the lag is unknown in "
                                         + FindingText.partitions(uncommitted.size())
                                         + " without a committed offset"));
@@ -94,14 +94,14 @@ public final class GroupFindings {
         return Finding.of(
                         FindingCode.GROUP_EMPTY,
                         List.of(),
-                        "the group has no members, so nobody reads for it; the last one left, or"
-                                + " the last commit came, "
+                        "the group has no members, so it is not consuming; its last member left or"
+                                + " its last commit was made "
                                 + FindingText.duration(idleMs)
-                                + " ago; its offsets are forgotten in "
+                                + " ago; its offsets expire in "
                                 + FindingText.duration(remainingMs)
-                                + " by "
+                                + " under "
                                 + facts.offsetsRetention().text())
-                .withAdvice("start a member; it goes on where the group got")
+                .withAdvice("start a consumer; it will resume at the committed offsets")
                 .withSettings(List.of(facts.offsetsRetention()))
                 .withMeasure(Measure.DURATION_MS, remainingMs);
     }

@@ -12,10 +12,12 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// How far a group got in its partitions, and what keeps it.
+/// Diagnoses a consumer group's lag: finds partitions that are lagging, have no consumer, are
+/// unavailable, or lost records before the group consumed them.
 final class GroupLagFindings {
 
-    /// Clients commit every few seconds while they read: who has not for so long is stuck.
+    /// Consumers commit every few seconds, so a lagging partition without a commit for this long is
+    /// considered stalled.
     static final long STALL_THRESHOLD_MS = 60_000;
 
     private static final Comparator<PartitionLag> BY_LAG_DESCENDING =
@@ -29,10 +31,10 @@ final class GroupLagFindings {
     private final List<PartitionLag> unowned = new ArrayList<>();
     private final List<PartitionLag> lagging = new ArrayList<>();
 
-    /// A partition.
+    /// The lag of one partition. The counts are upper bounds, because offsets can have gaps.
     ///
-    /// @param lag records, at most: offsets may be missing between them
-    /// @param removed records that the log lost before the group read them, at most
+    /// @param lag the number of records that the group has not consumed
+    /// @param removed the number of records that were deleted before the group consumed them
     private record PartitionLag(
             TopicIdPartition partition,
             String name,
@@ -60,7 +62,7 @@ final class GroupLagFindings {
         return progress;
     }
 
-    /// `orders-3`; empty if the topic is deleted.
+    /// Returns a partition name such as `orders-3`, or empty if the topic was deleted.
     static Optional<String> name(GroupFacts facts, TopicIdPartition partition) {
         return facts.image()
                 .topics()
@@ -113,12 +115,12 @@ final class GroupLagFindings {
         return Finding.of(
                         FindingCode.GROUP_PARTITIONS_UNAVAILABLE,
                         List.of(),
-                        "nobody says what can be read of "
+                        "the end offset of "
                                 + FindingText.abbreviatedList(
                                         withoutBounds.stream().map(PartitionLag::name).toList())
-                                + ": there is no leader, or it does not know its high watermark"
-                                + " yet")
-                .withAdvice("this says why")
+                                + " is unknown: there is no leader, or the leader has not"
+                                + " established its high watermark yet")
+                .withAdvice("check why the partition is unavailable")
                 .withCommand(explainCommand("partition", withoutBounds.getFirst().partition));
     }
 
@@ -134,8 +136,8 @@ final class GroupLagFindings {
                                                 .map(p -> p.name + " (up to " + p.removed + ")")
                                                 .toList()))
                 .withAdvice(
-                        "let the topic keep its records for longer than the group may be behind;"
-                                + " this says what removed them")
+                        "check what removed the records, and set the topic's retention higher than"
+                                + " the group's maximum lag")
                 .withCommand(explainCommand("record", first.partition) + " " + offset)
                 .withMeasure(
                         Measure.RECORDS,
@@ -148,20 +150,20 @@ final class GroupLagFindings {
                                 FindingCode.GROUP_LAG_WITHOUT_CONSUMER,
                                 List.of(),
                                 describeLag(unowned)
-                                        + "; no member has "
+                                        + "; no member owns "
                                         + partitionsPhrase(unowned))
                         .withMeasure(Measure.RECORDS, totalLag(unowned));
         if (facts.group().members().isEmpty()) {
-            return finding.withAdvice("start a member");
+            return finding.withAdvice("start a consumer");
         }
         boolean isSubscribed =
                 unowned.stream()
                         .anyMatch(entry -> facts.group().subscribed().contains(entry.partition));
         return finding.withAdvice(
                 isSubscribed
-                        ? "ask again: members are being given partitions"
-                        : "no member subscribes to the topic any more; have one do so, if it is"
-                                + " still to be read");
+                        ? "check again shortly: a rebalance is in progress"
+                        : "no member subscribes to the topic any more; subscribe a member if the"
+                                + " topic should still be consumed");
     }
 
     private Finding lagFinding() {
@@ -181,11 +183,10 @@ final class GroupLagFindings {
                         .withMeasure(Measure.DURATION_MS, Math.max(0, commitAgeMs));
         return finding.withAdvice(
                         commitAgeMs < STALL_THRESHOLD_MS
-                                ? "ask again: if it grows, start more members, up to one a"
-                                        + " partition, or have them handle records faster"
-                                : "look at the members that have them: they hang, fail at a record"
-                                        + " again and again, or do not commit; this shows who they"
-                                        + " are")
+                                ? "check again later; if the lag grows, start more consumers (up to"
+                                        + " one per partition) or speed up their processing"
+                                : "check the members that own these partitions: they may be stuck,"
+                                        + " failing repeatedly on a record, or not committing")
                 .withCommand(
                         commitAgeMs < STALL_THRESHOLD_MS
                                 ? ""
@@ -195,16 +196,16 @@ final class GroupLagFindings {
 
     private static String lastCommit(long commitAgeMs) {
         return commitAgeMs < STALL_THRESHOLD_MS
-                ? "; members commit as they read"
-                : "; the last commit there is up to " + FindingText.duration(commitAgeMs) + " old";
+                ? "; members are committing offsets"
+                : "; the last commit was up to " + FindingText.duration(commitAgeMs) + " ago";
     }
 
     private static String describeLag(List<PartitionLag> entries) {
         entries.sort(BY_LAG_DESCENDING);
         long sum = totalLag(entries);
-        return FindingText.records(sum)
-                + (sum == 1 ? " is" : " are")
-                + " unread in "
+        return "the group has a lag of "
+                + FindingText.records(sum)
+                + " in "
                 + FindingText.abbreviatedList(
                         entries.stream().map(PartitionLag::nameWithLag).toList());
     }

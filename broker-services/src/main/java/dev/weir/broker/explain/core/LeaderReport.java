@@ -3,21 +3,23 @@ package dev.weir.broker.explain.core;
 
 import dev.weir.replica.core.ReplicaReport;
 
-/// What is known from a partition's leader itself.
+/// The result of querying a partition's leader for `weir explain`: its replication and disk state,
+/// or the reason why that is unavailable.
 public sealed interface LeaderReport {
 
-    /// It told.
+    /// The leader responded.
     ///
-    /// @param oldestFlushMs age of the oldest flush under way on its disk, in milliseconds; 0 if
-    ///   there is none
-    /// @param clockWarning why its node removes nothing for its age now, for people; empty: it does
-    /// @param isCorrupt whether some of its copy is not what was written
+    /// @param oldestFlushMs the age of the oldest flush in progress on its disk, in milliseconds; 0
+    ///   if there is none
+    /// @param clockWarning why the node's clock is considered unreliable, which suspends time-based
+    ///   retention; empty if it is reliable
+    /// @param isCorrupt whether the leader's log has corrupt data
     record Available(
             ReplicaReport report, long oldestFlushMs, String clockWarning, boolean isCorrupt)
             implements LeaderReport {}
 
-    /// There is none, or it did not answer.
+    /// The partition has no leader, or the leader did not respond.
     ///
-    /// @param cause for people
+    /// @param cause a human-readable reason
     record Unavailable(String cause) implements LeaderReport {}
 }

@@ -4,7 +4,8 @@ package dev.weir.broker.explain.core;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Why nobody leads a partition, and who is waited for.
+/// Diagnoses why a partition has no leader, and which replicas must return before one can be
+/// elected.
 public final class LeaderlessFindings {
 
     private LeaderlessFindings() {}
@@ -29,68 +30,71 @@ public final class LeaderlessFindings {
         var salvageAdvice =
                 "if files are missing or corrupt, "
                         + salvage
-                        + " shows what is intact and can serve it";
-        // Only the controller knows of lost files on other replicas. It then refuses the election.
+                        + " shows which records are intact and can recover them";
+        // Only the controller has information about lost files on other replicas, in which case it
+        // rejects the election.
         var salvageHint =
                 "; if a replica has missing or corrupt files, use " + salvage + " instead";
         if (!complete.isEmpty() && complete.stream().allMatch(node -> isRunning(facts, node))) {
             return Finding.of(
                             FindingCode.NO_LEADER_ONE_NEEDED,
                             sorted(complete),
-                            "there is no leader, so nothing is written or read: every replica that"
-                                    + " had all acknowledged records ("
+                            "the partition has no leader, so it cannot be written or read: every"
+                                    + " replica that had all acknowledged records ("
                                     + FindingText.nodes(sorted(complete))
                                     + ") is running, but its log is not open")
-                    .withAdvice("the node's log names the cause; " + salvageAdvice);
+                    .withAdvice("check the node's log for the cause; " + salvageAdvice);
         }
         if (!complete.isEmpty()) {
             var down = complete.stream().filter(node -> !isRunning(facts, node)).toList();
             return Finding.of(
                             FindingCode.NO_LEADER_ONE_NEEDED,
                             sorted(complete),
-                            "nobody leads, so nothing is written or read: only "
+                            "the partition has no leader, so it cannot be written or read: only "
                                     + FindingText.anyOf(complete)
-                                    + " has everything that was acknowledged, and may lead")
+                                    + " has all acknowledged records and is eligible to lead")
                     .withAdvice(
                             "bring "
                                     + FindingText.anyOf(down)
                                     + " back"
-                                    + (down.size() == 1 ? "" : ", one is enough")
+                                    + (down.size() == 1 ? "" : " (one is enough)")
                                     + (down.size() == complete.size()
                                             ? lastResortAdvice(uncleanCommand) + salvageHint
-                                            : "; if that is impossible, the log of a running node"
-                                                    + " names the cause, and "
+                                            : "; if that is impossible, check the log of a running"
+                                                    + " replica for the cause; "
                                                     + salvageAdvice));
         }
         if (!state.recovering().isEmpty()) {
             return Finding.of(
                             FindingCode.NO_LEADER_ALL_NEEDED,
                             sorted(state.recovering()),
-                            "nobody leads, so nothing is written or read: a crash took from "
+                            "the partition has no leader, so it cannot be written or read: "
                                     + FindingText.nodes(state.recovering())
-                                    + " what was only in memory, and the longest log that is left"
-                                    + " is to lead")
+                                    + " lost unflushed records in a crash, and the replica with the"
+                                    + " longest remaining log will be elected")
                     .withAdvice(
                             state.recovering().stream().allMatch(node -> isRunning(facts, node))
-                                    ? "all of them are running, so ask again; if there is still no"
-                                            + " leader, their logs name the cause, and "
+                                    ? "all of these nodes are running, so check again shortly; if"
+                                            + " there is still no leader, check their logs for the"
+                                            + " cause; "
                                             + salvageAdvice
                                     : "bring "
                                             + FindingText.nodes(state.recovering())
                                             + " back"
                                             + (state.recovering().size() == 1
                                                     ? ""
-                                                    : ", all are needed")
+                                                    : " (all are needed)")
                                             + lastResortAdvice(uncleanCommand)
                                             + salvageHint);
         }
         return Finding.of(
                         FindingCode.NO_LEADER_NONE_COMPLETE,
                         List.of(),
-                        "nobody leads, so nothing is written or read: no replica is known to have"
-                                + " everything that was acknowledged")
+                        "the partition has no leader, so it cannot be written or read: no replica"
+                                + " is known to have all acknowledged records")
                 .withAdvice(
-                        "this lets any live replica lead, and loses what it does not have"
+                        "an unclean election makes a live replica the leader, and loses the records"
+                                + " that it lacks"
                                 + salvageHint)
                 .withCommand(uncleanCommand);
     }
@@ -107,9 +111,12 @@ public final class LeaderlessFindings {
                 .isPresent();
     }
 
-    /// Not a command of its own: nobody should run it because it stands there.
+    /// Embeds the command in the advice, instead of offering it as the finding's command, so that
+    /// operators do not run it without reading the warning.
     private static String lastResortAdvice(String uncleanCommand) {
-        return "; only if that is impossible for good: " + uncleanCommand + ", which loses records";
+        return "; only if that is permanently impossible, run '"
+                + uncleanCommand
+                + "', which can lose acknowledged records";
     }
 
     private static List<Integer> sorted(List<Integer> nodes) {

@@ -11,7 +11,9 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
-/// What is with a group's members. One finding for all of a kind: there may be a thousand.
+/// Diagnoses consumer group members that are disconnected, are delaying a rebalance, subscribe to
+/// missing topics, or have no partitions. Each problem yields one finding for all affected members,
+/// because a group can have thousands.
 final class MemberFindings {
 
     private MemberFindings() {}
@@ -34,14 +36,16 @@ final class MemberFindings {
                                                 + (disconnected.size() == 1 ? " has" : " have")
                                                 + " no connection; "
                                                 + FindingText.partitions(partitions)
-                                                + (partitions == 1 ? " waits" : " wait")
-                                                + " for "
+                                                + (partitions == 1 ? " is" : " are")
+                                                + " reserved for "
                                                 + describeRemainingTime(facts, disconnected)
-                                                + ", then others get what is left")
-                                .withAdvice("start them again, or wait")));
+                                                + " and will then be reassigned")
+                                .withAdvice(
+                                        "restart the disconnected consumers, or wait for the"
+                                                + " reassignment")));
     }
 
-    /// Partitions whose readers have yet to say that they stopped.
+    /// Reports partitions whose previous owners have not yet acknowledged their revocation.
     static Optional<Finding> revoking(GroupFacts facts) {
         var revoking =
                 members(
@@ -66,16 +70,19 @@ final class MemberFindings {
                                         List.of(),
                                         FindingText.abbreviatedList(revokedPartitions)
                                                 + (revokedPartitions.size() == 1 ? " is" : " are")
-                                                + " on the way to other members, and nobody reads"
-                                                + " there until "
+                                                + " being reassigned and will not be consumed until"
+                                                + " "
                                                 + names(revoking)
-                                                + (revoking.size() == 1 ? " says" : " say")
-                                                + " to have stopped; who does not within "
+                                                + (revoking.size() == 1
+                                                        ? " acknowledges"
+                                                        : " acknowledge")
+                                                + " the revocation; a member that has not done so"
+                                                + " within "
                                                 + describeRemainingTime(facts, revoking)
-                                                + " is removed")
+                                                + " is removed from the group")
                                 .withAdvice(
-                                        "wait; if it happens often, have members handle fewer"
-                                                + " records at a time")));
+                                        "wait; if this happens often, make the consumers process"
+                                                + " fewer records per poll")));
     }
 
     static Optional<Finding> withoutTopics(GroupFacts facts) {
@@ -99,11 +106,12 @@ final class MemberFindings {
                                         + names(subscribers)
                                         + (subscribers.size() == 1 ? " subscribes" : " subscribe"))
                         .withAdvice(
-                                "create the topic, and members get it at once; or correct what they"
-                                        + " subscribe to"));
+                                "correct the subscription, or create the topic, which is then"
+                                        + " assigned immediately"));
     }
 
-    /// Nobody stands by while partitions are on their way: they may be for him.
+    /// Reports members without partitions. Skipped during a rebalance, because they may be about to
+    /// receive some.
     static Optional<Finding> standby(GroupFacts facts) {
         var topics = new SubscriptionResolver(facts.image().topics());
         var idle =
@@ -123,14 +131,15 @@ final class MemberFindings {
                                 List.of(),
                                 names(idle)
                                         + (idle.size() == 1 ? " has" : " have")
-                                        + " nothing to read: "
+                                        + " no partitions: "
                                         + facts.group().members().size()
                                         + " members share "
                                         + FindingText.partitions(facts.group().subscribed().size())
-                                        + ", and each partition has one reader")
+                                        + ", and each partition has only one consumer")
                         .withAdvice(
-                                "leave it so, and they take over when another goes; or add"
-                                        + " partitions to the topic"));
+                                "no action is needed, because idle members take over when another"
+                                        + " member leaves; to use them now, add partitions to the"
+                                        + " topic"));
     }
 
     private static List<Member> members(GroupFacts facts, Predicate<Member> filter) {
@@ -143,7 +152,8 @@ final class MemberFindings {
                         members.stream().map(member -> name(member.state())).toList());
     }
 
-    /// People know their own names better than the coordinator's.
+    /// Returns a member's display name. It starts with the instance ID or client ID, which
+    /// operators recognize more easily than the generated member ID.
     static String name(MemberState member) {
         var label = member.isStatic() ? member.instanceId() : member.clientId();
         return label.isEmpty() ? member.memberId() : label + " (" + member.memberId() + ")";

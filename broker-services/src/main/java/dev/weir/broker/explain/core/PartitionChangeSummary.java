@@ -13,7 +13,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/// What happened to partitions, in one sentence however many there are.
+/// Summarizes the leader and ISR changes in one metadata batch as a single sentence for the
+/// metadata history, regardless of the number of partitions.
 final class PartitionChangeSummary {
 
     private final List<String> isrShrunk = new ArrayList<>();
@@ -63,7 +64,7 @@ final class PartitionChangeSummary {
                 leaderless.add(name);
             }
         }
-        // Who looks for what happened is not helped by how the cluster's own topics follow.
+        // ISR changes of internal topics would only clutter the history.
         boolean isInternal = TopicNameValidator.isInternal(topic);
         for (int node : before.isr()) {
             if (!isInternal && !after.isr().contains(node)) {
@@ -93,14 +94,13 @@ final class PartitionChangeSummary {
 
     private Optional<String> text() {
         if (!leaderless.isEmpty()) {
-            return Optional.of("Nobody leads " + partitions(leaderless));
+            return Optional.of(partitions(leaderless) + " went offline (no leader)");
         }
         if (!leaderChanged.isEmpty()) {
             return Optional.of(
                     FindingText.capitalize(FindingText.nodes(leaders))
-                            + (leaders.size() == 1 ? " leads " : " lead ")
-                            + partitions(leaderChanged)
-                            + " now");
+                            + (leaders.size() == 1 ? " now leads " : " now lead ")
+                            + partitions(leaderChanged));
         }
         if (!isrShrunk.isEmpty()) {
             return Optional.of(
@@ -111,8 +111,7 @@ final class PartitionChangeSummary {
         if (!isrExpanded.isEmpty()) {
             return Optional.of(
                     FindingText.capitalize(FindingText.nodes(addedReplicas))
-                            + (addedReplicas.size() == 1 ? " is" : " are")
-                            + " in sync in "
+                            + " joined the ISR of "
                             + partitions(isrExpanded));
         }
         return Optional.empty();

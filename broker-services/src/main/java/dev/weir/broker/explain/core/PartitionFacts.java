@@ -10,13 +10,14 @@ import dev.weir.metadata.record.PartitionState;
 
 import java.util.List;
 
-/// Everything that a partition is judged by, as it was at one moment. Immutable.
+/// A snapshot of a partition's metadata and its leader's state, from which [PartitionFindings]
+/// diagnoses the partition. Immutable.
 ///
-/// @param image the judging node's newest
-/// @param topic of that image
-/// @param partition number in the topic
-/// @param configs of that image
-/// @param hasController whether the judging node knows an active controller
+/// @param image the latest metadata image of the diagnosing node
+/// @param topic the topic in that image
+/// @param partition the partition index
+/// @param configs the configuration in that image
+/// @param hasController whether the diagnosing node knows of an active controller
 public record PartitionFacts(
         ClusterImage image,
         TopicImage topic,
@@ -25,7 +26,7 @@ public record PartitionFacts(
         boolean hasController,
         LeaderReport leader) {
 
-    /// The partition as the metadata have it.
+    /// Returns the partition's state in the metadata.
     public PartitionState state() {
         return topic.partitions().get(partition);
     }
@@ -42,7 +43,7 @@ public record PartitionFacts(
                 .orElse("an unknown address");
     }
 
-    /// Nodes of the replicas that are not in sync, ascending.
+    /// Returns the node IDs of the replicas outside the ISR, in ascending order.
     List<Integer> outOfSync() {
         return state().replicas().stream()
                 .filter(node -> !state().isr().contains(node))
@@ -50,7 +51,8 @@ public record PartitionFacts(
                 .toList();
     }
 
-    /// How many replicas must be in sync for `acks=all` and the high watermark.
+    /// Returns the ISR size that `acks=all` and the high watermark require: `min.insync.replicas`,
+    /// capped at the replication factor.
     int effectiveMinIsr() {
         long configured = Long.parseLong(setting(ConfigKeys.MIN_INSYNC_REPLICAS).value());
         return (int) Math.min(configured, state().replicas().size());
@@ -60,7 +62,7 @@ public record PartitionFacts(
         return state().isr().size() < effectiveMinIsr();
     }
 
-    /// What holds for the topic.
+    /// Returns the effective value of a key for the topic.
     EffectiveSetting setting(ConfigKey key) {
         var resolved = configs.forTopic(key, topic.topicId(), state().replicas().size());
         return new EffectiveSetting(key.name(), resolved.value(), resolved.source());

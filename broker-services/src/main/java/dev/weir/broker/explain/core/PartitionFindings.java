@@ -11,23 +11,23 @@ import dev.weir.replica.core.ReplicaRole;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Why a partition is unavailable, under-replicated or behind.
+/// Diagnoses why a partition is unavailable, under-replicated or slow to commit, for `weir explain
+/// partition`.
 public final class PartitionFindings {
 
-    /// A healthy partition commits in milliseconds: what waits for longer than this is held back.
+    /// A healthy partition commits within milliseconds. A replica that delays a commit for at least
+    /// this long is reported.
     static final long COMMIT_DELAY_THRESHOLD_MS = 500;
 
     private PartitionFindings() {}
 
-    /// What there is to say, what weighs most first.
-    ///
-    /// @return never empty
+    /// Returns the findings for a partition, most important first. The list is never empty.
     public static List<Finding> of(PartitionFacts facts) {
         var problems = problems(facts);
         return problems.isEmpty() ? List.of(healthy(facts)) : problems;
     }
 
-    /// What is wrong, what weighs most first.
+    /// Returns the partition's problems, most important first, or an empty list if it is healthy.
     static List<Finding> problems(PartitionFacts facts) {
         var findings = new ArrayList<Finding>();
         if (!facts.hasController()) {
@@ -76,20 +76,20 @@ public final class PartitionFindings {
                 FindingCode.HEALTHY,
                 List.of(),
                 FindingText.nodes(List.of(state.leader().orElseThrow()))
-                        + " leads, "
+                        + " is the leader"
                         + (state.replicas().size() == 1
-                                ? "and has the only copy"
-                                : "all " + state.replicas().size() + " replicas are in sync")
-                        + ", nothing waits for long");
+                                ? " and the only replica"
+                                : ", all " + state.replicas().size() + " replicas are in sync")
+                        + ", and commits are not delayed");
     }
 
     private static Finding noController() {
         return Finding.of(
                         FindingCode.NO_CONTROLLER,
                         List.of(),
-                        "no controller is active: no partition gets a leader, and no ISR changes,"
-                                + " until a majority of the voters runs and is connected")
-                .withAdvice("start the voters that are down; this shows who they are")
+                        "there is no active controller: leader elections and ISR changes are"
+                            + " blocked until a majority of the voters is running and connected")
+                .withAdvice("check the quorum and start the voters that are down")
                 .withCommand("weir cluster quorum");
     }
 
@@ -97,26 +97,31 @@ public final class PartitionFindings {
         return Finding.of(
                         FindingCode.LEADER_UNRESPONSIVE,
                         List.of(leader),
-                        "node " + leader + " leads by the metadata, but does not tell: " + cause)
-                .withAdvice(
-                        "look whether node "
+                        "node "
                                 + leader
-                                + " runs and can be reached at "
+                                + " is the leader according to the metadata, but is not responding:"
+                                + " "
+                                + cause)
+                .withAdvice(
+                        "check that node "
+                                + leader
+                                + " is running and reachable at "
                                 + address
-                                + ", and at its log; another replica in sync"
-                                + " leads as soon as a controller misses it");
+                                + ", and read its log; another in-sync replica takes over as soon"
+                                + " as the controller fences it");
     }
 
     private static Finding clockUnreliable(int leader, String warning) {
         return Finding.of(
                         FindingCode.CLOCK_UNRELIABLE,
                         List.of(leader),
-                        "node " + leader + ", which leads, keeps what is old: " + warning)
-                .withAdvice("set the clocks right, by NTP for example; this shows them all")
+                        "time-based retention is suspended on the leader, node "
+                                + leader
+                                + ": "
+                                + warning)
+                .withAdvice("compare the nodes' clocks and synchronize them, for example with NTP")
                 .withCommand("weir cluster describe");
     }
-
-    // ---- the leader's disk
 
     private static void addLeaderDiskFindings(
             int leader, ReplicaReport report, List<Finding> findings) {
@@ -136,46 +141,46 @@ public final class PartitionFindings {
         return Finding.of(
                         FindingCode.LOG_DIR_OFFLINE,
                         List.of(leader),
-                        "node "
+                        "the data directory of the leader, node "
                                 + leader
-                                + " leads, but its directory failed: it takes no records, and gives"
-                                + " out what its disk still gives")
+                                + ", has failed: it accepts no records, and serves only those that"
+                                + " it can still read")
                 .withAdvice(
-                        "the log of node "
+                        "find the first error in the log of node "
                                 + leader
-                                + " names the first error; mend or replace the disk, remove the"
-                                + " file 'failed' in the data directory, start the node again");
+                                + ", repair or replace the disk, remove the file 'failed' in the"
+                                + " data directory, and restart the node");
     }
 
     private static Finding directoryFull(int leader) {
         return Finding.of(
                         FindingCode.LOG_DIR_FULL,
                         List.of(leader),
-                        "the disk of node "
+                        "the disk of the leader, node "
                                 + leader
-                                + ", which leads, had no room for what was last sent; reads go on")
-                .withAdvice("free space there, or let a large topic keep less (retention.bytes)");
+                                + ", was too full for the last write; reads still work")
+                .withAdvice(
+                        "free disk space on that node, or lower retention.bytes of a large topic");
     }
 
     private static Finding corruption(PartitionFacts facts, int leader) {
-        var prefix = "some records on the disk of node " + leader + ", which leads, are damaged; ";
+        var prefix = "some records on the disk of the leader, node " + leader + ", are corrupt; ";
         return facts.state().isr().size() > 1
                 ? Finding.of(
                                 FindingCode.RECORD_CORRUPT,
                                 List.of(leader),
-                                prefix
-                                        + "readers get them from another replica, and with its copy"
-                                        + " they are mended")
-                        .withAdvice("look at that disk: it may be failing")
+                                prefix + "they are served and repaired from another replica")
+                        .withAdvice("check that disk, which may be failing")
                 : Finding.of(
                                 FindingCode.RECORD_CORRUPT,
                                 List.of(leader),
                                 prefix
-                                        + "no other replica is in sync to mend them, and who reads"
-                                        + " there is refused")
+                                        + "no other replica is in sync to repair them, so reading"
+                                        + " them fails")
                         .withAdvice(
-                                "bring another replica back; where there is none, readers can go"
-                                        + " on behind them, at the offset that the error names");
+                                "bring another replica back; if there is none, consumers can skip"
+                                    + " the corrupt records by resuming at the offset given in the"
+                                    + " error");
     }
 
     private static Finding highWatermarkNotReady(
@@ -185,15 +190,13 @@ public final class PartitionFindings {
                         List.of(leader),
                         "node "
                                 + leader
-                                + " is a new leader: it does not say what the latest offset is"
-                                + " before "
+                                + " is a new leader and cannot report the latest offset until it"
+                                + " has committed "
                                 + FindingText.records(epochStart - report.highWatermark())
-                                + " of earlier leaders are confirmed")
+                                + " from earlier leader epochs")
                 .withMeasure(Measure.OFFSET, epochStart)
                 .withMeasure(Measure.RECORDS, epochStart - report.highWatermark());
     }
-
-    // ---- what is not committed
 
     private static Finding notEnoughReplicas(PartitionFacts facts) {
         int inSync = facts.state().isr().size();
@@ -204,15 +207,15 @@ public final class PartitionFindings {
                 Finding.of(
                                 FindingCode.NOT_ENOUGH_REPLICAS,
                                 facts.outOfSync(),
-                                "acks=all is refused, and nothing is committed: "
+                                "writes with acks=all are rejected, and no records are committed: "
                                         + inSync
                                         + " of "
                                         + replicas
                                         + " replicas "
                                         + (inSync == 1 ? "is" : "are")
-                                        + " in sync, "
+                                        + " in sync, but "
                                         + minimum.text()
-                                        + " asks for "
+                                        + " requires "
                                         + needed)
                         .withSettings(List.of(minimum))
                         .withMeasure(Measure.REPLICAS_NEEDED, needed);
@@ -220,7 +223,10 @@ public final class PartitionFindings {
         if (needed < replicas || replicas < 3) {
             return finding.withAdvice(advice);
         }
-        return finding.withAdvice(advice + "; a minimum of all replicas lets no node be missing")
+        return finding.withAdvice(
+                        advice
+                                + "; min.insync.replicas requires all replicas, so consider"
+                                + " lowering it to tolerate a node failure")
                 .withCommand(
                         "weir topic alter "
                                 + facts.topic().name()
@@ -253,7 +259,7 @@ public final class PartitionFindings {
         }
     }
 
-    /// Whether the record at an offset waits for a replica.
+    /// Returns whether committing the record at `offset` is waiting for this replica.
     static boolean isAwaited(ReplicaProgress replica, ReplicaReport report, long offset) {
         return replica.isInMaximalIsr() && replica.end(report.durability()).orElse(0) <= offset;
     }
@@ -266,14 +272,16 @@ public final class PartitionFindings {
                                 FindingCode.HIGH_WATERMARK_HELD_BACK,
                                 List.of(leader),
                                 describeUncommitted(report)
-                                        + " for the disk of node "
+                                        + " for the disk of the leader, node "
                                         + leader
-                                        + ", the leader, which has been flushing for "
+                                        + ", where a flush has been running for "
                                         + FindingText.duration(delayMs))
-                        .withAdvice("look at that disk");
+                        .withAdvice("check that disk");
         return facts.state().isr().size() == 1
                 ? finding
-                : finding.withAdvice("look at that disk; this lets other nodes lead meanwhile")
+                : finding.withAdvice(
+                                "check that disk; in the meantime, drain the node so that other"
+                                        + " nodes take over leadership")
                         .withCommand("weir cluster drain " + leader);
     }
 
@@ -283,11 +291,11 @@ public final class PartitionFindings {
         boolean hasAll = replica.appendedOffset().orElse(0) >= report.logEndOffset();
         String cause;
         if (!replica.hasSession()) {
-            cause = "which asks for no records";
+            cause = "which is not fetching";
         } else if (hasAll && report.durability() == Durability.FSYNC) {
-            cause = "which has them, but not on its disk";
+            cause = "which has appended but not yet flushed the data";
         } else {
-            cause = "which is behind";
+            cause = "which is lagging";
         }
         return Finding.of(
                         FindingCode.HIGH_WATERMARK_HELD_BACK,
@@ -297,12 +305,12 @@ public final class PartitionFindings {
                                 + node
                                 + ", "
                                 + cause
-                                + ", since "
+                                + "; the delay is "
                                 + FindingText.duration(delayMs))
                 .withAdvice(
-                        "look at the load, disk and network of node "
+                        "check the load, disk and network of node "
                                 + node
-                                + "; it leaves the ISR if it stays behind for"
+                                + "; it is removed from the ISR if it lags for longer than"
                                 + " replica.lag.time.max.ms");
     }
 
@@ -310,7 +318,6 @@ public final class PartitionFindings {
         long count = report.logEndOffset() - report.highWatermark();
         return FindingText.records(count)
                 + (count == 1 ? " is" : " are")
-                + " appended and not committed: "
-                + (count == 1 ? "it waits" : "they wait");
+                + " appended but not committed, waiting";
     }
 }

@@ -10,15 +10,17 @@ import dev.weir.replica.core.ReplicaReport;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What became of one offset of a partition.
+/// Diagnoses the record at one offset of a partition, for `weir explain record`: whether it is
+/// readable, uncommitted, compacted, deleted, corrupt or not yet written.
 public final class RecordFindings {
 
     private RecordFindings() {}
 
-    /// What there is to say: of the record, and then of the partition where that is why.
+    /// Returns the finding for an offset, followed by the partition's problems if they explain why
+    /// the record is not committed.
     ///
-    /// @param facts with a leader that told
-    /// @param content what that leader's log has at the offset, looked up after it told
+    /// @param facts the partition's facts, with a report from its leader
+    /// @param content what the leader's log has at the offset, looked up after that report
     /// @return never empty
     public static List<Finding> of(
             PartitionFacts facts, ReplicaReport report, long offset, OffsetInspection content) {
@@ -34,8 +36,8 @@ public final class RecordFindings {
                                     FindingCode.RECORD_IS_CONTROL,
                                     List.of(),
                                     offsetText
-                                            + " is a control batch's: it marks the end of a"
-                                            + " transaction, and no consumer is given it"));
+                                            + " is in a control batch, which marks the end of a"
+                                            + " transaction and is not delivered to consumers"));
             case OffsetInspection.Compacted(long next) ->
                     List.of(
                             isCompacted(facts)
@@ -51,14 +53,14 @@ public final class RecordFindings {
                             Finding.of(
                                             FindingCode.RECORD_NOT_WRITTEN,
                                             List.of(),
-                                            "nothing was written at "
+                                            "nothing has been written at "
                                                     + offsetText
                                                     + " yet: the next record gets offset "
                                                     + end)
                                     .withAdvice(
-                                            "if it was acknowledged, the topic was deleted and made"
-                                                    + " anew since, or somebody ordered an unclean"
-                                                    + " election")
+                                            "if a record was acknowledged at this offset, the topic"
+                                                    + " has since been re-created or had an unclean"
+                                                    + " leader election")
                                     .withMeasure(Measure.OFFSET, end));
             case OffsetInspection.Corrupt _ -> List.of(corruption(facts, offsetText));
             case OffsetInspection.Undecodable(var batch) ->
@@ -75,7 +77,7 @@ public final class RecordFindings {
                 FindingCode.RECORD_READABLE,
                 List.of(),
                 offsetText
-                        + " is committed, and consumers are given it; it came with a batch of "
+                        + " is committed and visible to consumers; it was written in a batch of "
                         + FindingText.records(batch.recordCount())
                         + " in leader epoch "
                         + batch.leaderEpoch());
@@ -98,8 +100,8 @@ public final class RecordFindings {
                                 awaitedNodes,
                                 "offset "
                                         + offset
-                                        + " is appended, but not committed, so consumers are not"
-                                        + " given it: "
+                                        + " is appended but not committed, so it is not visible to"
+                                        + " consumers: "
                                         + reason(facts, awaitedNodes))
                         .withMeasure(Measure.OFFSET, report.highWatermark()));
         findings.addAll(PartitionFindings.problems(facts));
@@ -111,8 +113,8 @@ public final class RecordFindings {
             return "too few replicas are in sync";
         }
         return awaitedNodes.isEmpty()
-                ? "it is being committed this moment"
-                : "it waits for " + FindingText.nodes(awaitedNodes);
+                ? "it is about to be committed"
+                : "it is waiting for " + FindingText.nodes(awaitedNodes);
     }
 
     private static boolean isCompacted(PartitionFacts facts) {
@@ -123,7 +125,7 @@ public final class RecordFindings {
         var text =
                 "the log has no record at "
                         + offsetText
-                        + ": 'weir topic salvage' gave it up or skipped it, or the topic was"
+                        + ": it was lost or skipped in 'weir topic salvage', or the topic was"
                         + " compacted earlier; the log continues at offset "
                         + next
                         + " or above";
@@ -138,8 +140,8 @@ public final class RecordFindings {
                         List.of(),
                         "compaction removed "
                                 + offsetText
-                                + ": a later record has the same key, or it deleted its key long"
-                                + " ago; the log goes on at offset "
+                                + ": a later record has the same key, or it was an expired"
+                                + " tombstone; the log continues at offset "
                                 + next
                                 + " or above")
                 .withSettings(List.of(facts.setting(ConfigKeys.CLEANUP_POLICY)))
@@ -152,10 +154,9 @@ public final class RecordFindings {
                         FindingCode.RECORD_DELETED,
                         List.of(),
                         offsetText
-                                + " was deleted: somebody had all records below offset "
-                                + end
-                                + " deleted")
-                .withAdvice("read on from offset " + start)
+                                + " was deleted by a request to delete all records below offset "
+                                + end)
+                .withAdvice("resume reading at offset " + start)
                 .withMeasure(Measure.OFFSET, end);
     }
 
@@ -163,22 +164,23 @@ public final class RecordFindings {
         var limits = retentionLimits(facts);
         var cause =
                 limits.isEmpty()
-                        ? "that was by a retention that has been changed since"
-                        : "the topic keeps no more by "
+                        ? "it was deleted under retention settings that have since been changed"
+                        : "retention is limited by "
                                 + String.join(
                                         " and ",
                                         limits.stream().map(EffectiveSetting::text).toList())
-                                + ", which goes by the time that a record is stamped with: 0, or"
-                                + " seconds for milliseconds, is decades ago";
+                                + "; time-based retention uses record timestamps, so a timestamp of"
+                                + " 0, or in seconds instead of milliseconds, counts as decades"
+                                + " old";
         return Finding.of(
                         FindingCode.RECORD_REMOVED,
                         List.of(),
                         offsetText
-                                + " was removed: the log begins at offset "
+                                + " was removed by retention: the log starts at offset "
                                 + start
                                 + "; "
                                 + cause)
-                .withAdvice("read on from offset " + start)
+                .withAdvice("resume reading at offset " + start)
                 .withSettings(limits)
                 .withMeasure(Measure.OFFSET, start);
     }
@@ -198,11 +200,11 @@ public final class RecordFindings {
         return Finding.of(
                         FindingCode.RECORD_CORRUPT,
                         List.of(),
-                        "the batch with "
+                        "the batch that contains "
                                 + offsetText
-                                + " is stored as its producer sent it, but what it holds compressed"
-                                + " are no records: nobody can read them")
-                .withAdvice("read on from offset " + next)
+                                + " is stored as the producer sent it, but its compressed data"
+                                + " cannot be decoded as records, so no consumer can read it")
+                .withAdvice("resume reading at offset " + next)
                 .withMeasure(Measure.OFFSET, next);
     }
 
@@ -212,17 +214,18 @@ public final class RecordFindings {
         return Finding.of(
                         FindingCode.RECORD_CORRUPT,
                         List.of(leader),
-                        "what node "
-                                + leader
-                                + " has stored at "
+                        "the data at "
                                 + offsetText
-                                + " is not what was written, and is not given out")
+                                + " on node "
+                                + leader
+                                + " is corrupt and is not served")
                 .withAdvice(
                         "stop node "
                                 + leader
                                 + " and check its disk with 'weir log verify'; "
                                 + (isOnlyReplica
                                         ? "no other replica is in sync"
-                                        : "another replica, which may have it whole, leads then"));
+                                        : "another replica, which may have an intact copy, then"
+                                                + " becomes the leader"));
     }
 }

@@ -8,12 +8,13 @@ import dev.weir.replica.core.ReplicaReport;
 import java.util.List;
 import java.util.Optional;
 
-/// Why one replica is not in sync, or, where nobody leads, why it does not.
+/// Diagnoses why one replica is not in the ISR or, if the partition has no leader, why that replica
+/// has not been elected.
 final class ReplicaFindings {
 
     private ReplicaFindings() {}
 
-    /// @return empty for a replica that does what it should
+    /// Returns the finding for the replica on `node`, or empty if it is healthy.
     static Optional<Finding> of(PartitionFacts facts, int node) {
         if (facts.hasLeader() && facts.state().isr().contains(node)) {
             return Optional.empty();
@@ -35,7 +36,7 @@ final class ReplicaFindings {
         };
     }
 
-    // ---- what the metadata say of its node
+    // Checks the node's state in the metadata.
 
     private static Optional<Finding> nodeUnavailable(PartitionFacts facts, int node) {
         var broker = facts.image().brokers().broker(node).orElse(null);
@@ -44,7 +45,8 @@ final class ReplicaFindings {
                     nodeFinding(
                                     FindingCode.REPLICA_UNREGISTERED,
                                     node,
-                                    "is not known to the cluster: it was removed, or never ran")
+                                    "is not registered in the cluster: it was removed or has never"
+                                            + " started")
                             .withAdvice("start a node with this id"));
         }
         if (broker.failedDirectories().contains(facts.state().directoryOf(node))) {
@@ -52,35 +54,39 @@ final class ReplicaFindings {
                     nodeFinding(
                                     FindingCode.REPLICA_DIRECTORY_FAILED,
                                     node,
-                                    "does not use the directory of its copy: it had an I/O error,"
-                                            + " or is not there")
+                                    "is not using the data directory of its replica, which had an"
+                                            + " I/O error or is missing")
                             .withAdvice(
-                                    "mend, mount or replace the disk that the log of node "
+                                    "repair, mount or replace the disk that is named in the log of"
+                                            + " node "
                                             + node
-                                            + " names, remove the file 'failed' in the directory if"
-                                            + " there is one, start the node again"));
+                                            + ", remove the file 'failed' in the directory if it"
+                                            + " exists, and restart the node"));
         }
         if (broker.isShuttingDown()) {
             return Optional.of(
                     nodeFinding(
                                     FindingCode.REPLICA_STOPPED,
                                     node,
-                                    broker.isFenced() ? "was stopped in order" : "is stopping")
-                            .withAdvice("start it when its work is done"));
+                                    broker.isFenced()
+                                            ? "was shut down cleanly"
+                                            : "is shutting down")
+                            .withAdvice("start it again when its maintenance is finished"));
         }
         if (broker.isFenced()) {
             return Optional.of(
                     nodeFinding(
                                     FindingCode.REPLICA_FENCED,
                                     node,
-                                    "is not heard by the controller: it is down, hangs, is cut off,"
-                                            + " or is just starting")
-                            .withAdvice("start it, or look at its log and network"));
+                                    "is fenced because the controller is not receiving its"
+                                            + " heartbeats: it is down, hung, disconnected or still"
+                                            + " starting")
+                            .withAdvice("start it, or check its log and network"));
         }
         return Optional.empty();
     }
 
-    // ---- a live node of a partition without a leader
+    // Explains a live replica of a partition that has no leader.
 
     private static Finding notLeading(PartitionFacts facts, int node) {
         var state = facts.state();
@@ -88,14 +94,15 @@ final class ReplicaFindings {
             return nodeFinding(
                             FindingCode.REPLICA_UNUSABLE,
                             node,
-                            "runs and may lead: it is being elected this moment, or cannot use its"
-                                    + " copy")
+                            "is running and eligible to lead: it is about to be elected, or cannot"
+                                    + " open its replica")
                     .withAdvice(
-                            "ask again; if it stays so, the log of node "
+                            "check again shortly; if this persists, see the log of node "
                                     + node
-                                    + " says why. A log with missing or corrupt files is refilled"
-                                    + " as soon as another replica leads. If all replicas have lost"
-                                    + " files, this shows what can be recovered")
+                                    + ". A replica with missing or corrupt files is restored as"
+                                    + " soon as another replica becomes the leader. If all replicas"
+                                    + " have lost files, 'weir topic salvage' shows what can be"
+                                    + " recovered")
                     .withCommand(
                             "weir topic salvage "
                                     + facts.topic().name()
@@ -106,20 +113,23 @@ final class ReplicaFindings {
                 ? nodeFinding(
                         FindingCode.REPLICA_RECOVERING,
                         node,
-                        "runs; the controller waits for the others, or to hear where its log ends")
+                        "is running; the controller is waiting for its log end offset or for the"
+                                + " other replicas")
                 : nodeFinding(
                         FindingCode.REPLICA_INCOMPLETE,
                         node,
-                        "runs, but must not lead: it may lack records that were acknowledged");
+                        "is running but is not eligible to lead, because it may lack acknowledged"
+                                + " records");
     }
 
-    // ---- a live node of a partition with a leader
+    // Explains a live, out-of-sync replica whose leader did not respond.
 
     private static Finding progressUnknown(int node) {
         return nodeFinding(
                 FindingCode.REPLICA_CATCHING_UP,
                 node,
-                "runs and is not in sync; only the leader knows how far behind it is");
+                "is running but is not in sync; its lag is unknown because the leader did not"
+                        + " respond");
     }
 
     private static Finding lagging(
@@ -132,11 +142,11 @@ final class ReplicaFindings {
             return nodeFinding(
                             FindingCode.REPLICA_WITHOUT_SESSION,
                             node,
-                            "runs, but does not follow node "
+                            "is running but is not replicating from node "
                                     + facts.state().leader().orElseThrow()
-                                    + ": it does not reach it at "
+                                    + ": it cannot reach that node at "
                                     + facts.leaderAddress()
-                                    + ", or cannot use its copy")
+                                    + ", or cannot open its replica")
                     .withAdvice(
                             "check that other nodes can connect to this address of the leader;"
                                     + " otherwise see the log of node "
@@ -148,28 +158,28 @@ final class ReplicaFindings {
             return nodeFinding(
                             FindingCode.REPLICA_CATCHING_UP,
                             node,
-                            "has begun to follow, and has yet to say how far it is")
+                            "has started replicating but has not reported its log end offset yet")
                     .withAdvice(
-                            "ask again; if it stays so, the log of node "
+                            "check again shortly; if this persists, see the log of node "
                                     + node
-                                    + " says why: its disk may be full");
+                                    + ", whose disk may be full");
         }
         if (end.getAsLong() >= report.highWatermark()) {
             return nodeFinding(
                     FindingCode.REPLICA_JOINING,
                     node,
-                    "has everything that is committed, and is in sync as soon as the controller"
+                    "has all committed records and will rejoin the ISR as soon as the controller"
                             + " confirms it");
         }
         long missing = report.logEndOffset() - end.getAsLong();
         return nodeFinding(
                         FindingCode.REPLICA_CATCHING_UP,
                         node,
-                        "catches up: it lacks "
+                        "is catching up: it lacks "
                                 + FindingText.records(missing)
-                                + ", those from offset "
+                                + ", starting at offset "
                                 + end.getAsLong()
-                                + " on, and is "
+                                + ", and is "
                                 + FindingText.duration(replica.lagMs())
                                 + " behind")
                 .withMeasure(Measure.RECORDS, missing)
@@ -185,19 +195,20 @@ final class ReplicaFindings {
                                 node,
                                 "has committed records from offset "
                                         + offset
-                                        + " on that node "
+                                        + " onwards that the leader, node "
                                         + leader
-                                        + ", which leads, lacks: it keeps them, and does not"
-                                        + " follow")
+                                        + ", lacks; it keeps them and has stopped replicating")
                         .withMeasure(Measure.OFFSET, offset);
         if (facts.state().elr().contains(node)) {
-            return finding.withAdvice("it leads as soon as the controller has heard of it");
+            return finding.withAdvice(
+                    "wait; it becomes the leader as soon as the controller is notified");
         }
         return finding.withAdvice(
-                        "to keep them, stop "
+                        "to keep these records and lose those written since, stop "
                                 + FindingText.nodes(facts.state().isr())
-                                + ", run this command, and start them again: what was written since"
-                                + " is lost; to lose them, run it while they lead")
+                                + ", run an unclean election, and restart the stopped nodes; to"
+                                + " discard these records, run the election while the current"
+                                + " leader is up")
                 .withCommand(
                         "weir cluster elect-leaders --topic "
                                 + facts.topic().name()

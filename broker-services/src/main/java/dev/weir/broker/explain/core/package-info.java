@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Why a partition, a record or a group is as it is: from what is known at one moment to findings
-/// in plain words. Pure functions; nobody owns state here.
+/// The diagnostic logic of `weir explain`. Pure functions turn a snapshot of facts
+/// ([PartitionFacts], [GroupFacts]) into [Finding]s, each with a cause and a remedy. The entry
+/// points are [PartitionFindings], [RecordFindings] and [GroupFindings]. [ChangeDescription]
+/// describes entries of the metadata history.
 ///
-/// Must not see: partitions, logs, the wire. Who gathers the facts and who sends the findings is
-/// `grpc/admin/ExplainService`.
+/// This package must not depend on partitions, logs or a wire protocol. `ExplainGrpcHandler`
+/// collects the facts and sends the findings.
 @NullMarked
 package dev.weir.broker.explain.core;
 

@@ -8,7 +8,8 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/// A member while partitions are spread.
+/// The working state of one group member while a target assignment is computed: its subscribed
+/// topics, its current partitions, and the partitions chosen for it so far.
 final class AssignmentCandidate implements Comparable<AssignmentCandidate> {
 
     final String memberId;
@@ -17,8 +18,8 @@ final class AssignmentCandidate implements Comparable<AssignmentCandidate> {
     final SortedSet<TopicIdPartition> current;
     final SortedSet<TopicIdPartition> target = new TreeSet<>();
 
-    /// @param topics that it wants
-    /// @param current what it may read now
+    /// @param topics the topics that the member subscribes to
+    /// @param current the partitions currently assigned to the member
     AssignmentCandidate(
             String memberId,
             String rack,
@@ -34,7 +35,7 @@ final class AssignmentCandidate implements Comparable<AssignmentCandidate> {
         return target.size();
     }
 
-    /// The least loaded first; of equals, by id, so that the order is always the same.
+    /// Orders by load, lowest first, and then by member id so that the order is deterministic.
     @Override
     public int compareTo(AssignmentCandidate other) {
         int byLoad = Integer.compare(load(), other.load());

@@ -16,7 +16,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 
-/// Brings what members may read closer to what they should, one step for each acknowledgement.
+/// Moves each group member's current assignment toward the target assignment, as in KIP-848. A
+/// partition is assigned to its new owner only after the old owner has acknowledged its revocation.
 final class AssignmentReconciler {
 
     private final String group;
@@ -36,23 +37,24 @@ final class AssignmentReconciler {
         this.contents = contents;
     }
 
-    /// Members, subscriptions or topics are not what they were.
+    /// Marks the target assignment as stale because members, subscriptions or topics have changed.
     void invalidateTarget() {
         isTargetStale = true;
         isPending = true;
     }
 
-    /// Partitions have become free, or a stream has heard nothing yet.
+    /// Requests a reconciliation because partitions were released or a new stream needs its
+    /// assignment.
     void markPending() {
         isPending = true;
     }
 
-    /// Whether [#reconcile] has something to do.
+    /// Returns whether [#reconcile] has work to do.
     boolean isPending() {
         return isPending;
     }
 
-    /// All partitions that members want.
+    /// Returns all partitions in the target assignment.
     SortedSet<TopicIdPartition> subscribed() {
         var subscribed = new TreeSet<TopicIdPartition>();
         target.values().forEach(subscribed::addAll);
@@ -111,7 +113,8 @@ final class AssignmentReconciler {
         }
     }
 
-    /// The member with what it should have, as far as that is free; empty if it has it.
+    /// Returns the member's next state, in which partitions outside its target are revoked and
+    /// unowned target partitions are assigned, or empty if nothing changes.
     Optional<MemberState> nextAssignment(MemberState member) {
         var memberTarget = targetOf(member);
         if (member.epoch() > 0 && member.assigned().equals(memberTarget)) {
@@ -134,8 +137,8 @@ final class AssignmentReconciler {
         return isSame ? Optional.empty() : Optional.of(member.withAssignment(epoch, ownership));
     }
 
-    /// The member's target assignment. A member that joined after it was computed keeps what it
-    /// has.
+    /// Returns the member's target assignment. A member that joined after it was computed keeps its
+    /// current partitions.
     SortedSet<TopicIdPartition> targetOf(MemberState member) {
         var memberTarget = target.get(member.memberId());
         if (memberTarget != null) {
@@ -144,7 +147,7 @@ final class AssignmentReconciler {
         return isTargetStale ? member.assigned() : Collections.emptySortedSet();
     }
 
-    /// Whether partitions are on their way to a member.
+    /// Returns whether the member may still be assigned more partitions.
     boolean hasPendingPartitions(MemberState member) {
         return isTargetStale || !member.assigned().containsAll(targetOf(member));
     }
@@ -156,7 +159,8 @@ final class AssignmentReconciler {
                 stream, member.memberId(), member.epoch(), assigned, isStandby);
     }
 
-    /// What a member may read, as it is told.
+    /// Returns the member's assigned partitions with their committed offsets, omitting deleted
+    /// topics.
     List<GroupEffect.AssignedPartition> assignedPartitions(MemberState member, ClusterImage image) {
         var assigned = new ArrayList<GroupEffect.AssignedPartition>();
         for (var partition : member.assigned()) {

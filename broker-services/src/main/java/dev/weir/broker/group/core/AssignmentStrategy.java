@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
-/// How partitions are spread over members. See [TargetAssignmentBuilder].
+/// The server-side strategies for assigning partitions to the members of a consumer group.
+/// [TargetAssignmentBuilder] implements them.
 public enum AssignmentStrategy {
-    /// Even, and of those the assignment that moves least.
+    /// Balances the partitions while moving as few as possible.
     STICKY(1),
-    /// Even, topic after topic, whatever was before.
+    /// Balances the partitions topic by topic, ignoring the previous assignment.
     UNIFORM(2),
-    /// Neighbouring partitions of each topic together.
+    /// Gives each member a contiguous range of each topic's partitions.
     RANGE(3),
-    /// Like `STICKY`; of equally loaded members one in a rack that has a replica.
+    /// Like `STICKY`, but prefers a member in a rack that has a replica of the partition, as far as
+    /// the balance allows.
     RACK(4);
 
     private final int number;
@@ -18,12 +20,12 @@ public enum AssignmentStrategy {
         this.number = number;
     }
 
-    /// Its number in `weir.v1.Assignor` and in what is written down.
+    /// Returns the strategy's number in `weir.v1.Assignor` and in persisted records.
     public int number() {
         return number;
     }
 
-    /// The assignor with this number; `STICKY` for one that this version does not know.
+    /// Returns the strategy with this number, or `STICKY` if the number is unknown.
     public static AssignmentStrategy of(int number) {
         for (var assignor : values()) {
             if (assignor.number == number) {

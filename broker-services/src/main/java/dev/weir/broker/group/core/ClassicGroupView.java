@@ -11,17 +11,17 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Members of a classic group, for those who look at groups of any kind: what they want and have,
-/// as far as they say it in a way that others understand.
+/// Converts the members of a classic group to the protocol-independent form of [GroupSnapshot].
+/// Subscriptions and assignments are included only if they use Kafka's consumer format.
 ///
-/// @param image names the topics; those that it lacks are left out
+/// @param image resolves topic names; partitions of unknown topics are omitted
 record ClassicGroupView(ClassicGroupSnapshot group, ClusterImage image) {
 
     List<GroupSnapshot.Member> members() {
         return group.members().stream().map(this::member).toList();
     }
 
-    /// All partitions that members want.
+    /// Returns all partitions of the topics that members subscribe to.
     SortedSet<TopicIdPartition> subscribed() {
         var subscribed = new TreeSet<TopicIdPartition>();
         var topics = new TreeSet<String>();

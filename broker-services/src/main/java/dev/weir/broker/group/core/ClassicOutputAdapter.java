@@ -8,7 +8,7 @@ import dev.weir.broker.group.classic.core.Generation;
 
 import java.util.function.LongConsumer;
 
-/// What a classic group decides, as part of its shard's turn.
+/// Adds the records and responses that a classic group produces to its shard's [CoordinatorResult].
 record ClassicOutputAdapter(String group, PersistentGroupState contents, CoordinatorResult result)
         implements ClassicGroupOutput {
 

@@ -3,17 +3,17 @@ package dev.weir.broker.group.core;
 
 import java.util.OptionalInt;
 
-/// How far a group got in a partition.
+/// An offset that a consumer group has committed for one partition.
 ///
-/// @param offset of the next record to read. Kafka clients may commit a negative value, which is
-///   stored and returned to them, but counts as no commit everywhere else
-/// @param leaderEpoch of the last record that was read, if the committer said so
-/// @param metadata the committer's own words
-/// @param committedAtMs wall clock, milliseconds since the Unix epoch
+/// @param offset the offset of the next record to read. Kafka clients may commit a negative value,
+///   which is stored and returned to them, but counts as no commit everywhere else
+/// @param leaderEpoch the leader epoch of the last consumed record, if the client sent it
+/// @param metadata free-form text supplied by the client
+/// @param committedAtMs the commit time, in milliseconds since the Unix epoch
 public record CommittedOffset(
         long offset, OptionalInt leaderEpoch, String metadata, long committedAtMs) {
 
-    /// By a committer that does not know leader epochs.
+    /// Creates a committed offset without a leader epoch.
     public CommittedOffset(long offset, String metadata, long committedAtMs) {
         this(offset, OptionalInt.empty(), metadata, committedAtMs);
     }

@@ -15,22 +15,23 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Supplier;
 
-/// Members to whom the cluster assigns: who they are and who reads what (the model of KIP-848).
+/// Manages the membership and partition ownership of a group that uses server-side assignment,
+/// following the model of KIP-848.
 ///
 /// ```
-///   members, topics ─▶ target ─▶ each member is told what it may read: what it has of its target,
-///                                and what nobody has
-///                 acknowledged ─▶ what it was told to let go of is free ─▶ told to the next
+///   members, topics ─▶ target assignment ─▶ each member is assigned the target partitions
+///                                           that it already owns or that are unowned
+///   acknowledgement ─▶ revoked partitions are released ─▶ assigned to their next owner
 /// ```
 ///
-/// Members whose target does not change hear nothing. A partition changes hands only when its old
-/// reader has said that it stopped, left, or was removed. A member has a stream, or asks again and
-/// again ([HeartbeatMembers]).
+/// Members whose target does not change are not notified. A partition changes owner only after its
+/// old owner has acknowledged the revocation, left, or been removed. A member either holds a stream
+/// open or sends heartbeats ([HeartbeatMembers]).
 ///
-/// **Invariant:** a partition has one owner at a time, and commits of an earlier possession are
-/// refused: [PersistentGroupState], [PartitionOwnership].
+/// **Invariant:** a partition has one owner at a time, and commits from an earlier period of
+/// ownership are rejected. See [PersistentGroupState] and [PartitionOwnership].
 ///
-/// **Ownership:** not thread-safe; its [Group] drives it.
+/// Not thread-safe: driven by its [Group].
 final class ConsumerGroup {
 
     private final String name;
@@ -55,11 +56,12 @@ final class ConsumerGroup {
                 new HeartbeatMembers(name, config, contents, sessions, reconciliation);
     }
 
-    /// Begins to coordinate after a replay: everybody has the time of a session to come back.
+    /// Starts coordinating after a replay. Every member gets one session timeout to reconnect.
     void onLoaded(GroupTime time) {
         contents.rebuildOwners();
         if (!contents.members().isEmpty()) {
-            // The log may end between a member and what it saw.
+            // The log may end between a member's record and the initial partition counts of its
+            // subscription.
             initialCounts.markStale();
         }
         for (var member : contents.members()) {
@@ -72,10 +74,10 @@ final class ConsumerGroup {
         }
     }
 
-    /// Nodes came or went. What a node was for somebody has ended with its process: nobody else
-    /// knows that member's id, so that it cannot come back.
+    /// Expires the disconnected dynamic members that a fenced or restarted node held on behalf of a
+    /// client. Only that node's process knew the member id, so the member cannot reconnect.
     ///
-    /// @param incarnations of the nodes that are there
+    /// @param incarnations the incarnation ids of the unfenced nodes
     void onBrokersChanged(Set<UUID> incarnations, GroupTime time) {
         for (var member : contents.members()) {
             var deadIncarnation =
@@ -89,7 +91,7 @@ final class ConsumerGroup {
         }
     }
 
-    /// Reacts to an event. [#reconcile] has to follow, once for any number of them.
+    /// Handles an event. [#reconcile] must follow, but one call covers any number of events.
     void handle(GroupEvent.ConsumerEvent event, GroupTime time, CoordinatorResult result) {
         switch (event) {
             case GroupEvent.Joined joined -> join(joined, result);
@@ -167,7 +169,7 @@ final class ConsumerGroup {
         result.addEffect(new GroupEffect.StatusResponse(request.callId(), Optional.empty()));
     }
 
-    /// The member that a stream belongs to.
+    /// Returns the member that a stream belongs to.
     Optional<MemberState> member(long stream) {
         return sessions.memberOf(stream).flatMap(contents::member);
     }
@@ -214,9 +216,9 @@ final class ConsumerGroup {
                     new GroupEffect.StreamEnded(session.stream(), GroupError.MEMBER_MOVED));
         }
         sessions.connect(joined.memberId(), joined.stream());
-        // Written down although it is nothing new: a coordinator that was replaced and does not
-        // know
-        // it can commit nothing, and so never tells a member what it has let go of since.
+        // Persist the member even though it is unchanged. A deposed coordinator cannot commit the
+        // record, so it never sends the member an assignment with partitions that the member has
+        // since released.
         result.write(new GroupRecord.MemberSaved(name, known.get()), contents);
         reconciliation.markPending();
         resubscribe(known.get(), joined.subscription(), result);
@@ -233,9 +235,9 @@ final class ConsumerGroup {
         }
     }
 
-    /// A new member, or another process in a static one's place.
+    /// Adds a new member, or replaces the static member that has the same instance id.
     ///
-    /// @return why it cannot come in; empty if it is a member now
+    /// @return the reason for rejecting the member; empty if it was added
     private Optional<GroupError> addMember(MemberState newMember, CoordinatorResult result) {
         var predecessor =
                 newMember.isStatic()
@@ -299,7 +301,7 @@ final class ConsumerGroup {
         heartbeatMembers.onHeartbeat(request, result);
     }
 
-    /// What an acknowledged epoch took away is free.
+    /// Releases the partitions that were revoked in or before the acknowledged epoch.
     private void releaseAcknowledged(MemberState member, long epoch, CoordinatorResult result) {
         var retained = new TreeMap<>(member.ownership());
         retained.values().removeIf(entry -> !entry.isAssigned() && entry.revokedEpoch() <= epoch);
@@ -317,9 +319,9 @@ final class ConsumerGroup {
         reconciliation.invalidateTarget();
     }
 
-    /// Somebody who looks after the group says who is gone for good.
+    /// Removes a member at an administrator's request.
     ///
-    /// @return whether there was such a member
+    /// @return whether the member existed
     boolean removeByAdmin(ClassicRequest.MemberIdentity identity, CoordinatorResult result) {
         var found =
                 contents.members().stream()
@@ -351,10 +353,11 @@ final class ConsumerGroup {
                         committed.stream(), committed.requestId(), rejected));
     }
 
-    /// Takes what is the member's to commit.
+    /// Commits the offsets of the partitions that the member has owned since `memberEpoch` or
+    /// earlier.
     ///
-    /// @param memberEpoch of the newest assignment that it knows
-    /// @return partitions that are not its own
+    /// @param memberEpoch the epoch of the latest assignment that the member has received
+    /// @return the rejected partitions
     private List<TopicIdPartition> commit(
             MemberState member,
             long memberEpoch,
@@ -400,12 +403,11 @@ final class ConsumerGroup {
         return Optional.of(List.of());
     }
 
-    /// Offsets were changed from outside.
+    /// Called after offsets were altered from outside the group.
     void onOffsetsAltered() {
         initialCounts.markStale();
     }
 
-    /// The members, for those who look at them.
     List<GroupSnapshot.Member> memberSnapshots() {
         return contents.members().stream()
                 .map(
@@ -420,17 +422,17 @@ final class ConsumerGroup {
                 .toList();
     }
 
-    /// All partitions that members want.
+    /// Returns all partitions that members subscribe to.
     SortedSet<TopicIdPartition> subscribed() {
         return reconciliation.subscribed();
     }
 
-    /// Topics came, went or grew.
+    /// Called when the topic metadata has changed.
     void onTopicsChanged() {
         reconciliation.invalidateTarget();
     }
 
-    /// Removes who was away or held partitions for too long.
+    /// Removes members whose session or revocation timeout has expired.
     void expire(GroupTime time, CoordinatorResult result) {
         for (var member : List.copyOf(contents.members())) {
             var session = sessions.of(member.memberId());
@@ -446,15 +448,16 @@ final class ConsumerGroup {
         }
     }
 
-    /// When a member expires or a postponed assignment is due, monotonic; [Long#MAX_VALUE] if none.
+    /// Returns the monotonic time at which a member expires or a postponed assignment is due, or
+    /// [Long#MAX_VALUE] if never.
     long deadlineMs() {
         return Math.min(sessions.deadlineMs(), reconciliation.deadlineMs());
     }
 
-    /// Tells members what they may read, where that has changed.
+    /// Updates the assignments and notifies the members whose assignment has changed.
     ///
-    /// @param image at least as new as every topic that the group's records name, so what it lacks
-    ///   is deleted
+    /// @param image must be at least as new as the group's records, so that a missing topic is
+    ///   known to be deleted
     void reconcile(ClusterImage image, GroupTime time, CoordinatorResult result) {
         initialCounts.update(image, result);
         reconciliation.updateTarget(image, time.nowMs());
@@ -466,7 +469,8 @@ final class ConsumerGroup {
         heartbeatMembers.respond(image, time.nowMs(), result);
     }
 
-    /// Not only when the topic goes: its readers commit once more before they let go.
+    /// Runs on every reconciliation, not only when a topic is deleted, because its consumers commit
+    /// once more before they release their partitions.
     private void removeOffsetsOfDeletedTopics(ClusterImage image, CoordinatorResult result) {
         for (var partition : List.copyOf(contents.offsets().keySet())) {
             if (image.topics().topic(partition.topicId()).isEmpty()) {

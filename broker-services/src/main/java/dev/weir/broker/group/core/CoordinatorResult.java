@@ -7,32 +7,32 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.LongConsumer;
 
-/// What came of one or more events: records to write down, and what may be said once they are
-/// committed.
+/// Accumulates the output of one or more group events: the records to append to the log, and the
+/// responses to send once those records are committed.
 ///
-/// **Invariant:** a log that ends after any of the records gives no partition two owners: what
-/// became free stands before what was given to others. A lot of records may be more than one batch,
-/// and a coordinator may end between two.
+/// **Invariant:** no prefix of the records gives a partition two owners, because releases precede
+/// assignments. This matters because the records may span several batches, and the coordinator may
+/// fail between two of them.
 final class CoordinatorResult {
 
     private final Map<GroupRecord.Key, GroupRecord> records = new LinkedHashMap<>();
 
-    /// Members with what they were given. They stand last, even if an earlier record is about the
-    /// same member.
+    /// The records of new assignments. They are written last, even if an earlier record concerns
+    /// the same member.
     private final Map<GroupRecord.Key, GroupRecord> assignmentRecords = new LinkedHashMap<>();
 
     private final List<GroupEffect> effects = new ArrayList<>();
     private final List<LongConsumer> afterCommitTasks = new ArrayList<>();
 
-    /// Decides a fact: it holds at once for what is decided next, and is written down. Of records
-    /// about the same thing only the last is written.
+    /// Applies a record to `contents` immediately and queues it for the log. Only the last record
+    /// for each key is written.
     void write(GroupRecord record, PersistentGroupState contents) {
         contents.apply(record);
         records.remove(record.key());
         records.put(record.key(), record);
     }
 
-    /// Decides what a member may read after all events of the turn.
+    /// Like [#write], for a member's new assignment, which is written after all other records.
     void writeAssignment(GroupRecord.MemberSaved member, PersistentGroupState contents) {
         contents.apply(member);
         assignmentRecords.put(member.key(), member);
@@ -48,14 +48,15 @@ final class CoordinatorResult {
         return all;
     }
 
-    /// Does something when all effects are on their way.
+    /// Registers a task to run when the effects are released for sending.
     ///
-    /// @param task hears when that is, monotonic, in milliseconds
+    /// @param task receives the monotonic time at that point, in milliseconds
     void afterCommit(LongConsumer task) {
         afterCommitTasks.add(task);
     }
 
-    /// All records are committed: what is to be said now.
+    /// Runs the after-commit tasks and returns the effects to send. Must be called only once all
+    /// records are committed.
     List<GroupEffect> onCommitted(GroupTime time) {
         afterCommitTasks.forEach(task -> task.accept(time.nowMs()));
         return effects;

@@ -20,14 +20,15 @@ import java.util.UUID;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// One group, and how far it got. Its members are those to whom the cluster assigns
-/// ([ConsumerGroup]), or those that share work by themselves ([ClassicGroup]); never both at once.
-/// Which kind it is, the first one decides that comes while there are none.
+/// The state of one consumer group: its members and its committed offsets.
 ///
-/// **Ownership:** not thread-safe; its [GroupCoordinatorShard] drives it.
+/// The members use either server-side assignment ([ConsumerGroup]) or Kafka's classic protocol
+/// ([ClassicGroup]), never both at once. The first member to join an empty group determines which.
+///
+/// Not thread-safe: driven by its [GroupCoordinatorShard].
 final class Group {
 
-    /// How long an empty group without offsets is kept at least: five minutes, which is Kafka's
+    /// The minimum retention of an empty group without offsets: five minutes, which is Kafka's
     /// average.
     private static final long RETENTION_WITHOUT_OFFSETS_MS = 5 * 60_000;
 
@@ -62,12 +63,13 @@ final class Group {
         this.footprint = new GroupMemoryAccount(name, memory, contents, consumers, classic);
     }
 
-    /// Whether there is nothing to remember.
+    /// Returns whether the group has no state to retain and can be dropped.
     boolean hasNoState() {
         return contents.hasNoState() && classic.hasNoState() && offsetsDeletedAtMs == 0;
     }
 
-    /// Whether the records replayed so far have left nothing at all.
+    /// Returns whether the records replayed so far have left no state at all, not even initial
+    /// partition counts.
     boolean isBlank() {
         return hasNoState() && contents.heapBytes() == 0;
     }
@@ -77,7 +79,7 @@ final class Group {
         footprint.release();
     }
 
-    /// A record of an earlier coordinator.
+    /// Applies a record that was read from the log.
     void replay(GroupRecord record) {
         switch (record) {
             case GroupRecord.ClassicMemberSaved(_, var member) -> classic.replay(member);
@@ -89,16 +91,16 @@ final class Group {
         }
     }
 
-    /// Begins to coordinate after a replay.
+    /// Starts coordinating the group after the log has been replayed.
     void onLoaded(GroupTime time) {
         consumers.onLoaded(time);
         classic.onLoaded(time.nowMs());
         footprint.update(hasNoState());
     }
 
-    /// Reacts to an event. [#reconcile] has to follow, once for any number of them.
+    /// Handles an event. [#reconcile] must follow, but one call covers any number of events.
     ///
-    /// @param image the coordinator's newest
+    /// @param image the coordinator's latest metadata image
     void handle(GroupEvent event, GroupTime time, ClusterImage image, CoordinatorResult result) {
         if (dependsOnMembership(event) && deadlineMs() <= time.nowMs()) {
             expire(time, result);
@@ -162,7 +164,7 @@ final class Group {
                                             ClassicGroupError.COORDINATOR_FULL)));
             default ->
                     throw new IllegalStateException(
-                            "an event that needs no memory was refused: " + event);
+                            "the memory budget rejected an event that needs no memory: " + event);
         }
     }
 
@@ -294,7 +296,8 @@ final class Group {
         respond(request.callId(), Optional.empty(), result);
     }
 
-    /// Whether a member is at work there. Of one that does not say what it reads, nobody knows.
+    /// Returns whether a member may be consuming the partition. A classic member with an unknown
+    /// subscription is assumed to.
     private boolean isOwned(TopicIdPartition partition, ClusterImage image) {
         var topic = topic(partition, image).map(TopicImage::name);
         return contents.owner(partition).isPresent()
@@ -320,7 +323,7 @@ final class Group {
         describeCalls.clear();
     }
 
-    /// The group as it is now.
+    /// Returns a snapshot of the group's current state.
     GroupSnapshot snapshot(ClusterImage image) {
         var classicSnapshot = classic.snapshot();
         var view = new ClassicGroupView(classicSnapshot, image);
@@ -395,20 +398,20 @@ final class Group {
         result.write(new GroupRecord.GroupRemoved(name), contents);
     }
 
-    /// Nodes came or went.
+    /// Called when the broker metadata has changed.
     ///
-    /// @param incarnations of those that are there
+    /// @param incarnations the incarnation ids of the unfenced nodes
     void onBrokersChanged(Set<UUID> incarnations, GroupTime time) {
         consumers.onBrokersChanged(incarnations, time);
     }
 
-    /// Topics came, went or grew.
+    /// Called when the topic metadata has changed.
     void onTopicsChanged() {
         consumers.onTopicsChanged();
     }
 
-    /// Removes members that were away, silent or in the way for too long, and offsets that nobody
-    /// came back for.
+    /// Removes members whose session or rebalance timeout has expired, and deletes an empty group
+    /// and its offsets once the retention period has passed.
     void expire(GroupTime time, CoordinatorResult result) {
         var before = membership();
         consumers.expire(time, result);
@@ -425,16 +428,16 @@ final class Group {
         }
     }
 
-    /// When [#expire] next finds something to do with members, monotonic; [Long#MAX_VALUE] if
-    /// never.
+    /// Returns the monotonic time of the next membership deadline for [#expire], or
+    /// [Long#MAX_VALUE] if there is none.
     long deadlineMs() {
         return Math.min(consumers.deadlineMs(), classic.deadlineMs());
     }
 
-    /// Tells members what has changed for them.
+    /// Updates the assignments, notifies the affected members, and responds to waiting reads.
     ///
-    /// @param image at least as new as every topic that the group's records name, so what it lacks
-    ///   is deleted
+    /// @param image must be at least as new as the group's records, so that a missing topic is
+    ///   known to be deleted
     void reconcile(ClusterImage image, GroupTime time, CoordinatorResult result) {
         consumers.reconcile(image, time, result);
         respondToReads(image, result);

@@ -8,7 +8,8 @@ import dev.weir.metadata.image.ConfigsImage;
 
 import java.util.Map;
 
-/// The effective values of one group's [GroupConfigKeys], in milliseconds.
+/// The effective session timeout, heartbeat interval and assignment interval of one group, in
+/// milliseconds. See [GroupConfigKeys].
 record GroupConfig(long sessionTimeoutMs, int heartbeatIntervalMs, int assignmentIntervalMs) {
 
     /// Reads the group's own values and fills in the defaults.

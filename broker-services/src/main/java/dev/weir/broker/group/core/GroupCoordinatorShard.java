@@ -15,19 +15,21 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/// The groups whose records are in one partition, for as long as one node leads it in one epoch.
+/// The deterministic state machine for all consumer groups stored in one `__consumer_offsets`
+/// partition, valid for one leader epoch. It turns events into records to append and responses to
+/// send.
 ///
 /// ```
-///   replay* ─▶ begin ─▶ (event ─▶ records to append, one lot at a time)*
-///                           committed ─▶ what may be said now, and the next lot
+///   replay* ─▶ onLoaded ─▶ (event ─▶ records to append, one append at a time)*
+///                           onCommitted ─▶ responses to send, and the next append
 /// ```
 ///
-/// Nothing is said before every record decided until then is committed. So what anybody heard from
-/// one coordinator, the next one knows.
+/// No response is released until every record produced before it is committed. The next coordinator
+/// therefore knows everything that a client has been told.
 ///
-/// **Ownership:** not thread-safe; one shell, or the simulator, drives it. If an append may be
-/// lost, the shell ends this shard and reads the log again: what is decided here cannot be taken
-/// back.
+/// Not thread-safe: driven by one runtime or by the simulator. State changes cannot be undone, so
+/// if an append may have been lost, the caller must discard the shard and replay the log into a new
+/// one.
 public final class GroupCoordinatorShard {
 
     private final GroupSettings settings;
@@ -37,24 +39,25 @@ public final class GroupCoordinatorShard {
     private ConfigsImage configs = ConfigsImage.EMPTY;
     private long offsetsRetentionMs = Long.MAX_VALUE;
 
-    /// Being appended. **Invariant:** at most one at a time.
+    /// The result whose records are being appended. At most one append is in flight.
     private @Nullable CoordinatorResult inFlight;
 
-    /// Decided since.
+    /// The result accumulated since that append started.
     private CoordinatorResult pending = new CoordinatorResult();
 
-    /// Groups to which something happened since members were last told anything. While an append is
-    /// under way they wait: a thousand members that join at once are spread a few times, not a
+    /// The groups that have changed since their last reconciliation. Reconciliation waits for the
+    /// append in flight, so a thousand simultaneous joins cause a few assignments instead of a
     /// thousand.
     private final SortedSet<String> dirtyGroups = new TreeSet<>();
 
-    /// What the shell has to do.
+    /// The actions that the caller must perform.
     ///
-    /// @param records to be appended, in order, and reported with [#onCommitted]; mostly none
-    /// @param effects to be carried out now, in order
+    /// @param records the records to append in order and then confirm with [#onCommitted]; usually
+    ///   empty
+    /// @param effects the effects to deliver now, in order
     public record Output(List<GroupRecord> records, List<GroupEffect> effects) {
 
-        /// Nothing.
+        /// No records and no effects.
         public static final Output NONE = new Output(List.of(), List.of());
     }
 
@@ -63,14 +66,15 @@ public final class GroupCoordinatorShard {
         this(settings, new GroupMemoryBudget(Long.MAX_VALUE));
     }
 
-    /// @param settings times and bounds
-    /// @param memory shared by the shards of a node
+    /// Creates a shard.
+    ///
+    /// @param memory the budget shared by all shards of a node
     public GroupCoordinatorShard(GroupSettings settings, GroupMemoryBudget memory) {
         this.memory = memory;
         this.settings = settings;
     }
 
-    /// A record of the log, in its order.
+    /// Applies a record that was read from the log. Records must be replayed in log order.
     public void replay(GroupRecord record) {
         var group = group(record.group());
         group.replay(record);
@@ -85,9 +89,9 @@ public final class GroupCoordinatorShard {
         groups.values().forEach(Group::release);
     }
 
-    /// The whole log is replayed: begins to coordinate.
+    /// Starts coordinating after the whole log has been replayed.
     ///
-    /// @param current at least as new as the metadata offset of every record
+    /// @param current must be at least as new as the metadata offset of every record
     public Output onLoaded(ClusterImage current, GroupTime time) {
         configs = current.configs();
         groups.values().removeIf(group -> group.hasNoState());
@@ -95,12 +99,12 @@ public final class GroupCoordinatorShard {
         return onMetadataChanged(current, time);
     }
 
-    /// The groups there are, by name.
+    /// Returns snapshots of all groups, sorted by name.
     public List<GroupSnapshot> groups() {
         return groups.values().stream().map(group -> group.snapshot(image)).toList();
     }
 
-    /// Something happened to a group.
+    /// Handles an event for the group `name`.
     public Output handle(String name, GroupEvent event, GroupTime time) {
         boolean isNew = !groups.containsKey(name);
         var group = group(name);
@@ -113,7 +117,7 @@ public final class GroupCoordinatorShard {
         return advance(time);
     }
 
-    /// The metadata has changed.
+    /// Applies a new metadata image.
     public Output onMetadataChanged(ClusterImage current, GroupTime time) {
         boolean topicsChanged = !current.topics().equals(image.topics());
         if (!current.brokers().equals(image.brokers())) {
@@ -134,14 +138,15 @@ public final class GroupCoordinatorShard {
         return advance(time);
     }
 
-    /// Time has passed.
+    /// Expires members and offsets whose timeouts have passed.
     public Output tick(GroupTime time) {
         groups.values().forEach(group -> group.expire(time, pending));
         dirtyGroups.addAll(groups.keySet());
         return advance(time);
     }
 
-    /// When a [#tick] next finds a member to remove, monotonic; [Long#MAX_VALUE] if none is due.
+    /// Returns the monotonic time at which the next membership deadline needs a [#tick], or
+    /// [Long#MAX_VALUE] if there is none.
     public long deadlineMs() {
         return groups.values().stream()
                 .mapToLong(Group::deadlineMs)
@@ -149,10 +154,12 @@ public final class GroupCoordinatorShard {
                 .orElse(MemberSession.NEVER);
     }
 
-    /// The records of the last [Output] are committed.
+    /// Confirms that the records of the last [Output] are committed.
+    ///
+    /// @throws IllegalStateException if no append is in flight
     public Output onCommitted(GroupTime time) {
         if (inFlight == null) {
-            throw new IllegalStateException("nothing was to be appended");
+            throw new IllegalStateException("no append of group records is in flight");
         }
         var committedEffects = inFlight.onCommitted(time);
         inFlight = null;

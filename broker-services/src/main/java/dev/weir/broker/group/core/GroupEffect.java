@@ -10,19 +10,22 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 
-/// What a group wants said, in order, once all that it decided before is committed: whoever hears
-/// it may rely on it whatever becomes of the coordinator.
+/// A response or notification from the group coordinator to a client.
+///
+/// Effects are delivered in order, and only after all earlier records are committed, so the
+/// recipient can rely on them even after a coordinator failover.
 public sealed interface GroupEffect {
 
-    /// Number of the stream or call that it is for.
+    /// Returns the id of the stream or call that receives this effect.
     long recipient();
 
-    /// What a call gets, once. All else is for streams.
+    /// The single response to a call. All other effects go to streams.
     sealed interface Response extends GroupEffect {}
 
-    /// All that a member may read from now on.
+    /// A member's complete new assignment.
     ///
-    /// @param isStandby it has nothing, because others have everything that it wants
+    /// @param isStandby whether it has no partitions because other members own all that it
+    ///   subscribes to
     record Assigned(
             long recipient,
             String memberId,
@@ -33,34 +36,35 @@ public sealed interface GroupEffect {
 
     /// One partition of an assignment.
     ///
-    /// @param topic its name
-    /// @param committedOffset where to go on; empty if the group never committed there
-    /// @param isCreatedAfterSubscription whether it was made after the group first wanted its
-    ///   topic: then it is read from its first record if nothing is committed
+    /// @param topic the topic name
+    /// @param committedOffset the offset to resume at; empty if the group has not committed one
+    /// @param isCreatedAfterSubscription whether the partition was created after the group first
+    ///   subscribed to its topic; if so, and nothing is committed, it is read from its first record
     record AssignedPartition(
             String topic,
             TopicIdPartition partition,
             OptionalLong committedOffset,
             boolean isCreatedAfterSubscription) {}
 
-    /// The answer to a member's commit.
+    /// The response to a commit sent on a member's stream.
     ///
-    /// @param rejected partitions whose offsets were not taken, because they are not its own
+    /// @param rejected the partitions whose offsets were not stored because the member does not own
+    ///   them
     record StreamCommitResponse(long recipient, long requestId, List<TopicIdPartition> rejected)
             implements GroupEffect {}
 
-    /// A stream has no member any more.
+    /// Ends a member's stream with an error.
     record StreamEnded(long recipient, GroupError error) implements GroupEffect {}
 
-    /// The member that a stream spoke for is gone, as it wished.
+    /// Confirms that the stream's member has left the group.
     record MemberLeft(long recipient) implements GroupEffect {}
 
-    /// The answer to a member without a stream.
+    /// The response to a heartbeat.
     ///
-    /// @param epoch of its assignment
-    /// @param hasPendingPartitions whether partitions are on their way to it
-    /// @param heartbeatIntervalMs as configured for the group
-    /// @param partitions all that it may read from now on; empty if it knows
+    /// @param epoch the member epoch of the current assignment
+    /// @param hasPendingPartitions whether the member may still be assigned more partitions
+    /// @param heartbeatIntervalMs the interval configured for the group
+    /// @param partitions the complete assignment; empty if the member already has it
     record HeartbeatResponse(
             long recipient,
             String memberId,
@@ -73,25 +77,25 @@ public sealed interface GroupEffect {
     /// The heartbeat was accepted, but the member must repeat it with the partitions that it owns.
     record OwnershipRequested(long recipient) implements Response {}
 
-    /// What a classic group answers.
+    /// The response to a classic group request.
     record ClassicReply(long recipient, ClassicResponse response) implements Response {}
 
-    /// The answer to somebody without a stream who said how far the group got.
+    /// The response to an offset commit that was not sent on a stream.
     ///
-    /// @param error nothing was taken; empty if something was
+    /// @param error present if the whole commit was rejected
     /// @param rejected partitions whose offsets were not stored, because their topic is deleted or
     ///   the member's epoch is stale
     record OffsetCommitResponse(
             long recipient, Optional<ClassicGroupError> error, List<TopicIdPartition> rejected)
             implements Response {}
 
-    /// How far the group got.
+    /// The group's committed offsets.
     record OffsetFetchResponse(long recipient, SortedMap<TopicIdPartition, CommittedOffset> offsets)
             implements Response {}
 
-    /// The answer to a call from outside; no refusal means done.
+    /// A response without data. An empty `error` means success.
     record StatusResponse(long recipient, Optional<GroupError> error) implements Response {}
 
-    /// The group, as it was asked for.
+    /// The response to a describe request.
     record DescribeResponse(long recipient, GroupSnapshot group) implements Response {}
 }

@@ -1,26 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
-/// Why something is not done. Expected, and answered as such.
+/// The reasons for which the group coordinator rejects a request or ends a member's stream. These
+/// are expected conditions, not internal errors.
 public enum GroupError {
-    /// No such member: it left, was away for too long, or never was.
+    /// The member left, timed out or never existed.
     UNKNOWN_MEMBER,
     /// The same member has opened another stream, or another member has taken its instance id.
     MEMBER_MOVED,
     /// The member sent an epoch that the coordinator has not given to it.
     FENCED_EPOCH,
-    /// The member did not let go of partitions in time.
+    /// The member did not release its revoked partitions within its rebalance timeout.
     REBALANCE_TIMED_OUT,
     /// A live member has this instance id.
     INSTANCE_ID_IN_USE,
-    /// The group has as many members as it may.
+    /// The group has reached the maximum number of members.
     GROUP_FULL,
     /// The node's memory for groups is used up.
     COORDINATOR_FULL,
-    /// Members own what was to be changed or forgotten.
+    /// The group to delete has members, or members own the partitions whose offsets were to be
+    /// altered.
     GROUP_NOT_EMPTY,
-    /// The group has members that share work by themselves.
+    /// The group has members that use the classic protocol.
     WRONG_GROUP_TYPE,
-    /// There is no such group.
+    /// The group does not exist.
     UNKNOWN_GROUP
 }

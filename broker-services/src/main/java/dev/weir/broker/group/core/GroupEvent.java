@@ -8,16 +8,17 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 
-/// What happens to one group. Streams and calls are named by numbers that never come again.
+/// An input to a consumer group's state machine: a client request or a change in a member's stream.
+/// Streams and calls are identified by ids that are never reused.
 public sealed interface GroupEvent {
 
-    /// What concerns members to whom the cluster assigns.
+    /// An event from a member that uses server-side assignment.
     sealed interface ConsumerEvent extends GroupEvent {}
 
-    /// A stream says who its member is, or what it wants from now on.
+    /// A member joins or reconnects on a stream, or changes its subscription.
     ///
-    /// @param memberId as the coordinator gave it; empty for a new member
-    /// @param newMemberId the id that a new member gets
+    /// @param memberId the id that the coordinator assigned earlier; empty for a new member
+    /// @param newMemberId the id to assign to a new member
     record Joined(
             long stream,
             String memberId,
@@ -28,12 +29,12 @@ public sealed interface GroupEvent {
             int rebalanceTimeoutMs)
             implements ConsumerEvent {}
 
-    /// The member reads nothing but what this epoch's assignment says.
+    /// The member confirms that it reads only the partitions assigned in `epoch`.
     record Acknowledged(long stream, long epoch) implements ConsumerEvent {}
 
-    /// The member has processed everything below these offsets.
+    /// The member commits offsets: it has processed all records below them.
     ///
-    /// @param memberEpoch of the newest assignment that it knows
+    /// @param memberEpoch the epoch of the latest assignment that it has received
     record Committed(
             long stream,
             long requestId,
@@ -41,19 +42,21 @@ public sealed interface GroupEvent {
             SortedMap<TopicIdPartition, CommittedOffset> offsets)
             implements ConsumerEvent {}
 
-    /// The member goes for good.
+    /// The member leaves the group permanently.
     record Left(long stream) implements ConsumerEvent {}
 
-    /// A stream ended by itself.
+    /// A stream closed without its member leaving the group.
     record Disconnected(long stream) implements ConsumerEvent {}
 
-    /// A member without a stream is alive, and says what has changed.
+    /// A heartbeat from a member without a stream (KIP-848).
     ///
-    /// @param epoch of the newest assignment that it knows; 0: it has nothing, and wants to begin
-    /// @param instanceId empty if it is no static member
-    /// @param changes what it wants now
-    /// @param rebalanceTimeoutMs how long it may take to let go of partitions; only with epoch 0
-    /// @param owned what it reads; empty if that has not changed
+    /// @param epoch the epoch of the latest assignment that it has received; 0 to join or rejoin
+    ///   with no partitions
+    /// @param instanceId empty unless it is a static member
+    /// @param changes the changes to its subscription
+    /// @param rebalanceTimeoutMs how long it may take to release revoked partitions; used only with
+    ///   epoch 0
+    /// @param owned the partitions that it owns; empty if unchanged
     record Heartbeat(
             long callId,
             String memberId,
@@ -65,9 +68,9 @@ public sealed interface GroupEvent {
             Optional<SortedSet<TopicIdPartition>> owned)
             implements ConsumerEvent {}
 
-    /// A member without a stream goes.
+    /// A heartbeat member leaves the group.
     ///
-    /// @param isTemporary whether a static member's partitions wait for it
+    /// @param isTemporary whether a static member's partitions stay reserved for its return
     /// @param instanceId empty if the member did not send one
     record LeaveGroup(long callId, String memberId, String instanceId, boolean isTemporary)
             implements ConsumerEvent {
@@ -78,11 +81,11 @@ public sealed interface GroupEvent {
         }
     }
 
-    /// A member of a classic group, or somebody who wants to be one, asks something.
+    /// A request of the classic group protocol.
     record Classic(ClassicRequest request) implements GroupEvent {}
 
-    /// Somebody who has no stream says how far the group got: a member of either kind, or a program
-    /// that reads for a group that has none.
+    /// An offset commit that is not sent on a stream. It comes from a member of either protocol, or
+    /// from a standalone consumer of a group without members.
     ///
     /// @param identity a generation below 0 marks a commit from outside the group
     /// @param supportsMemberEpoch whether the generation may be a member epoch (KIP-848)
@@ -102,19 +105,19 @@ public sealed interface GroupEvent {
         }
     }
 
-    /// Somebody wants to know how far the group got.
+    /// A request for the group's committed offsets.
     record OffsetFetch(long callId) implements GroupEvent {}
 
-    /// Somebody outside of the group sets offsets, or forgets them.
+    /// An administrative request to set or delete committed offsets.
     record AlterOffsets(
             long callId,
             SortedMap<TopicIdPartition, CommittedOffset> offsets,
             SortedSet<TopicIdPartition> removed)
             implements GroupEvent {}
 
-    /// Somebody wants to see the group.
+    /// A request to describe the group.
     record DescribeGroup(long callId) implements GroupEvent {}
 
-    /// Somebody wants the group forgotten.
+    /// A request to delete the group.
     record DeleteGroup(long callId) implements GroupEvent {}
 }

@@ -3,16 +3,18 @@ package dev.weir.broker.group.core;
 
 import org.jspecify.annotations.Nullable;
 
-/// Estimates the heap that the parts of a group take, in bytes. Stateless.
+/// Estimates the heap usage of a consumer group's members, subscriptions and offsets, in bytes.
+/// Stateless.
 final class GroupHeapSizes {
 
-    /// A group without members and offsets.
+    /// The size of a group without members and offsets.
     private static final int GROUP_BYTES = 1_200;
 
-    /// A partition that the coordinator assigns: its grant, its owner and its target.
+    /// The size of a partition that the coordinator assigns: its ownership, owner index and target
+    /// entries.
     static final int ASSIGNED_PARTITION_BYTES = 192;
 
-    /// A partition that a classic group subscribes to, in a snapshot of the group.
+    /// The size of a partition that a classic group subscribes to, in a snapshot of the group.
     static final int SUBSCRIBED_PARTITION_BYTES = 64;
 
     private static final int MEMBER_BYTES = 800;
@@ -26,7 +28,7 @@ final class GroupHeapSizes {
         return GROUP_BYTES + ofText(name);
     }
 
-    /// Without the member's partitions; 0 for `null`.
+    /// Returns the size of a member without its partitions, or 0 for null.
     static long ofMember(@Nullable MemberState member) {
         return member == null
                 ? 0
@@ -34,7 +36,7 @@ final class GroupHeapSizes {
                         + ofSubscription(member.subscription());
     }
 
-    /// Without the member's subscription and partitions.
+    /// Returns the size of a member without its subscription and partitions.
     static long ofMember(String memberId, String instanceId) {
         return MEMBER_BYTES + ofText(memberId) + ofText(instanceId);
     }
@@ -47,12 +49,12 @@ final class GroupHeapSizes {
         return bytes;
     }
 
-    /// 0 for `null`.
+    /// Returns the size of a committed offset, or 0 for null.
     static long ofOffset(@Nullable CommittedOffset offset) {
         return offset == null ? 0 : OFFSET_BYTES + ofText(offset.metadata());
     }
 
-    /// The record of when a group first subscribed to a topic or pattern.
+    /// Returns the size of the initial partition count kept for a topic or pattern.
     static long ofInitialCount(TopicSelector selector) {
         return INITIAL_COUNT_BYTES + ofText(selector.text());
     }

@@ -15,10 +15,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/// Counts one group in the node's [GroupMemoryBudget], and decides whether an event may make it
-/// grow.
+/// Charges one consumer group's estimated heap usage to the node's [GroupMemoryBudget], and decides
+/// whether there is enough memory for an event that would enlarge the group.
 ///
-/// **Ownership:** not thread-safe; its [Group] drives it.
+/// Not thread-safe: driven by its [Group].
 final class GroupMemoryAccount {
 
     private final String name;
@@ -33,7 +33,7 @@ final class GroupMemoryAccount {
 
     private long countedBytes;
 
-    /// @param stateBytes by which members and offsets grow; negative if they shrink
+    /// @param stateBytes the growth of members and offsets; negative if they shrink
     /// @param subscribedBytes the heap for the partitions of a new subscription
     private record Growth(long stateBytes, long subscribedBytes) {
         static final Growth NONE = new Growth(0, 0);
@@ -63,7 +63,7 @@ final class GroupMemoryAccount {
         return isAdmitted;
     }
 
-    /// Counts the group as it is now.
+    /// Charges the group's current size to the budget.
     ///
     /// @param hasNoState whether the group is about to be dropped
     void update(boolean hasNoState) {

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
-/// Counts the estimated heap of the groups that one node coordinates, over all of its shards. New
-/// groups may fill three quarters of the limit, so that existing groups can still grow and replace
-/// their members. State that is loaded from the log is always counted, even above the limit.
+/// Limits the estimated heap usage of all consumer groups that one node coordinates.
 ///
-/// **Threading:** one thread makes changes; any thread may read.
+/// New groups may fill three quarters of the limit, so that existing groups can still grow and
+/// replace their members. State that is loaded from the log is always counted, even above the
+/// limit.
+///
+/// Only one thread may make changes; reads are thread-safe.
 public final class GroupMemoryBudget {
 
     private final long limitBytes;
@@ -16,12 +18,12 @@ public final class GroupMemoryBudget {
         this.limitBytes = limitBytes;
     }
 
-    /// The number of bytes counted now.
+    /// Returns the number of bytes in use.
     public long usedBytes() {
         return usedBytes;
     }
 
-    /// The limit, in bytes.
+    /// Returns the limit, in bytes.
     public long limitBytes() {
         return limitBytes;
     }

@@ -5,39 +5,41 @@ import dev.weir.broker.group.classic.core.ClassicMember;
 import dev.weir.broker.group.classic.core.Generation;
 import dev.weir.common.TopicIdPartition;
 
-/// One fact that a coordinator writes down. The last one of each [#key] holds, so the log of them
-/// can be compacted; what comes from applying them in order is all that a new coordinator knows.
+/// A change to a consumer group's state, as stored in `__consumer_offsets`.
+///
+/// The last record for each [#key] wins, so the log can be compacted. A new coordinator rebuilds
+/// all of its state by applying the records in order.
 public sealed interface GroupRecord {
 
-    /// Which group.
+    /// Returns the group id.
     String group();
 
-    /// What the fact is about. Equal keys: the later record replaces the earlier.
+    /// Returns the compaction key. A later record replaces an earlier one with an equal key.
     Key key();
 
-    /// Identity of facts.
+    /// The compaction key of a group record.
     sealed interface Key {
 
-        /// A member of a group.
+        /// The key of a member that uses server-side assignment.
         record OfMember(String group, String memberId) implements Key {}
 
-        /// A group's offset in a partition.
+        /// The key of a group's committed offset for a partition.
         record OfOffset(String group, TopicIdPartition partition) implements Key {}
 
-        /// A group's first sight of what it wants.
+        /// The key of the initial partition count of a subscribed topic or pattern.
         record OfSelector(String group, TopicSelector selector) implements Key {}
 
-        /// A member of a classic group.
+        /// The key of a member of a classic group.
         record OfClassicMember(String group, String memberId) implements Key {}
 
-        /// A classic group's present generation.
+        /// The key of a classic group's current generation.
         record OfGeneration(String group) implements Key {}
 
-        /// Since when a group has no members.
+        /// The key of the time at which a group became empty.
         record OfEmptiness(String group) implements Key {}
     }
 
-    /// A member, whole, as it is from now on.
+    /// The complete new state of a member.
     record MemberSaved(String group, MemberState member) implements GroupRecord {
         @Override
         public Key key() {
@@ -45,7 +47,7 @@ public sealed interface GroupRecord {
         }
     }
 
-    /// A member is none any more.
+    /// The tombstone of a member.
     record MemberRemoved(String group, String memberId) implements GroupRecord {
         @Override
         public Key key() {
@@ -53,7 +55,7 @@ public sealed interface GroupRecord {
         }
     }
 
-    /// A member of a classic group, whole, as it is from now on.
+    /// The complete new state of a classic group member.
     record ClassicMemberSaved(String group, ClassicMember member) implements GroupRecord {
         @Override
         public Key key() {
@@ -61,7 +63,7 @@ public sealed interface GroupRecord {
         }
     }
 
-    /// A member of a classic group is none any more.
+    /// The tombstone of a classic group member.
     record ClassicMemberRemoved(String group, String memberId) implements GroupRecord {
         @Override
         public Key key() {
@@ -69,7 +71,8 @@ public sealed interface GroupRecord {
         }
     }
 
-    /// A classic group's members have come together, and their parts stand before this.
+    /// A classic group's new generation. The records of its members and their assignments precede
+    /// it.
     record GenerationSaved(String group, Generation generation) implements GroupRecord {
         @Override
         public Key key() {
@@ -77,7 +80,7 @@ public sealed interface GroupRecord {
         }
     }
 
-    /// It is forgotten that the group was a classic one.
+    /// The tombstone of a classic group's generation.
     record GenerationRemoved(String group) implements GroupRecord {
         @Override
         public Key key() {
@@ -85,7 +88,7 @@ public sealed interface GroupRecord {
         }
     }
 
-    /// A group got so far.
+    /// A committed offset.
     record OffsetSaved(String group, TopicIdPartition partition, CommittedOffset offset)
             implements GroupRecord {
         @Override
@@ -94,7 +97,7 @@ public sealed interface GroupRecord {
         }
     }
 
-    /// A group's offset in a partition is forgotten.
+    /// The tombstone of a committed offset.
     record OffsetRemoved(String group, TopicIdPartition partition) implements GroupRecord {
         @Override
         public Key key() {
@@ -102,7 +105,8 @@ public sealed interface GroupRecord {
         }
     }
 
-    /// The group wants this for the first time.
+    /// Records that the group subscribed to a topic or pattern for the first time, and the
+    /// partition count at that time.
     record InitialCountSaved(
             String group, TopicSelector selector, InitialPartitionCount initialCount)
             implements GroupRecord {
@@ -112,7 +116,7 @@ public sealed interface GroupRecord {
         }
     }
 
-    /// When the group first wanted this is forgotten.
+    /// The tombstone of an initial partition count.
     record InitialCountRemoved(String group, TopicSelector selector) implements GroupRecord {
         @Override
         public Key key() {
@@ -120,9 +124,9 @@ public sealed interface GroupRecord {
         }
     }
 
-    /// The last member went. Means nothing while there are members.
+    /// Records when the last member left. It has no meaning while the group has members.
     ///
-    /// @param sinceMs wall clock, milliseconds since the Unix epoch
+    /// @param sinceMs milliseconds since the Unix epoch
     record GroupEmptied(String group, long sinceMs) implements GroupRecord {
         @Override
         public Key key() {
@@ -130,7 +134,7 @@ public sealed interface GroupRecord {
         }
     }
 
-    /// The group is forgotten, after its offsets.
+    /// The tombstone of the group, written after the tombstones of its offsets.
     record GroupRemoved(String group) implements GroupRecord {
         @Override
         public Key key() {

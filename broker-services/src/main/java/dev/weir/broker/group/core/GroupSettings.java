@@ -10,20 +10,20 @@ import dev.weir.metadata.image.ClusterImage;
 
 import java.util.Map;
 
-/// Times and bounds of groups.
+/// A node's timeouts and limits for consumer groups.
 ///
-/// @param sessionTimeoutMs how long a static member may be away; and every member after its
-///   coordinator changed
-/// @param reconnectTimeoutMs how long another member's partitions wait after its stream broke
-/// @param maxMembers members of a group
+/// @param sessionTimeoutMs how long a static member's stream may be disconnected; applies to all
+///   stream members after a coordinator change
+/// @param reconnectTimeoutMs how long a dynamic member keeps its partitions after its stream breaks
+/// @param maxMembers the maximum number of members in a group
 /// @param offsetsRetentionMs this node's own `offsets.retention.ms`; see
 ///   [#effectiveOffsetsRetentionMs]
-/// @param consumerSessionTimeoutMs how long a member without a stream may be silent, unless its
-///   group configures another timeout
-/// @param initialRebalanceDelayMs how long an empty classic group waits for others after each that
-///   comes
-/// @param pendingMemberTimeoutMs how long a classic group waits for a new member that was given its
-///   id
+/// @param consumerSessionTimeoutMs how long a heartbeat member may go without a heartbeat, unless
+///   its group configures another timeout
+/// @param initialRebalanceDelayMs how long the first rebalance of an empty classic group waits for
+///   more members after each join
+/// @param pendingMemberTimeoutMs how long a classic group waits for a new member to rejoin with the
+///   id that it was given
 public record GroupSettings(
         long sessionTimeoutMs,
         long reconnectTimeoutMs,
@@ -42,7 +42,7 @@ public record GroupSettings(
 
     private static final int PENDING_MEMBER_TIMEOUT_MS = 3_000;
 
-    /// The usual times of members without streams.
+    /// Creates settings with the default timeouts for heartbeat members and classic groups.
     public GroupSettings(
             long sessionTimeoutMs,
             long reconnectTimeoutMs,

@@ -14,16 +14,17 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/// A group at one moment, for those who look at it.
+/// An immutable view of a consumer group's members, assignments and committed offsets at one point
+/// in time.
 ///
-/// @param name of the group
-/// @param assignor that it goes by
-/// @param members by id
-/// @param subscribed all partitions that members want, in somebody's hands or not yet
-/// @param offsets committed, by partition; without negative ones
-/// @param idleSinceMs when its last member went or it last committed, whichever was later: wall
-///   clock, milliseconds since the Unix epoch. Means nothing while there are members
-/// @param classic how the members came together, if they share work by themselves
+/// @param name the group id
+/// @param assignor the assignment strategy in use
+/// @param members the members, sorted by id; for a classic group, in join order
+/// @param subscribed all partitions that members subscribe to, whether assigned yet or not
+/// @param offsets the committed offsets, excluding negative ones
+/// @param idleSinceMs the later of the last member's departure and the last commit, in milliseconds
+///   since the Unix epoch; meaningful only while there are no members
+/// @param classic the state of the classic protocol, if the group uses it
 /// @param isConsumerProtocol whether the coordinator assigns the partitions, or did so for the last
 ///   members; false for a classic group and for a group that never had members
 public record GroupSnapshot(
@@ -36,11 +37,12 @@ public record GroupSnapshot(
         ClassicGroupSnapshot classic,
         boolean isConsumerProtocol) {
 
-    /// One member.
+    /// A member of the group.
     ///
-    /// @param isConnected whether its stream is open
-    /// @param removedAtMs monotonic: when it is removed, unless it comes back, or lets go of what
-    ///   it has to, before; [Long#MAX_VALUE] if nothing is expected of it
+    /// @param isConnected whether its stream is open or, for a member without a stream, whether its
+    ///   session is active
+    /// @param removedAtMs the monotonic time at which it is removed unless it reconnects or
+    ///   releases its revoked partitions; [Long#MAX_VALUE] if neither is awaited
     /// @param target the partitions that it owns once the group is stable
     public record Member(
             MemberState state,
@@ -53,20 +55,19 @@ public record GroupSnapshot(
         }
     }
 
-    /// Copies what could change.
     public GroupSnapshot {
         members = List.copyOf(members);
         subscribed = Collections.unmodifiableSortedSet(subscribed);
         offsets = Collections.unmodifiableSortedMap(offsets);
     }
 
-    /// Whether the members share work by themselves, or did so last.
+    /// Returns whether the current or most recent members use the classic protocol.
     public boolean isClassic() {
         return classic.state() != ClassicGroupState.EMPTY
                 || !classic.generation().equals(Generation.NONE);
     }
 
-    /// All partitions that members want or have, or in which the group got somewhere.
+    /// Returns all partitions that are subscribed to, are owned, or have a committed offset.
     public SortedSet<TopicIdPartition> partitions() {
         var partitions = new TreeSet<>(subscribed);
         partitions.addAll(offsets.keySet());
@@ -74,7 +75,7 @@ public record GroupSnapshot(
         return partitions;
     }
 
-    /// Ids of the members that have partitions in their hands, by partition.
+    /// Returns the id of the owning member for each owned partition.
     public Map<TopicIdPartition, String> owners() {
         var owners = new HashMap<TopicIdPartition, String>();
         for (var member : members) {
@@ -86,7 +87,7 @@ public record GroupSnapshot(
         return owners;
     }
 
-    /// Whether partitions are on their way from one member to another.
+    /// Returns whether a rebalance is in progress.
     public boolean isReconciling() {
         return classic.state() == ClassicGroupState.PREPARING_REBALANCE
                 || classic.state() == ClassicGroupState.COMPLETING_REBALANCE

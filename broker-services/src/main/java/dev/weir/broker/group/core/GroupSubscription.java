@@ -5,16 +5,16 @@ import java.util.Collections;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/// What a member wants to read.
+/// A group member's subscription: the topics that it consumes and its preferences for partition
+/// assignment.
 ///
-/// @param topics names, existing or not
-/// @param pattern RE2 expression that whole names match; empty for none
-/// @param assignor the member's vote
-/// @param rack where the member runs; empty if it did not say
+/// @param topics the topic names, which need not exist
+/// @param pattern an RE2 expression that must match a whole topic name; empty for none
+/// @param assignor the member's preferred assignment strategy
+/// @param rack the member's rack; empty if unknown
 public record GroupSubscription(
         SortedSet<String> topics, String pattern, AssignmentStrategy assignor, String rack) {
 
-    /// Copies the names.
     public GroupSubscription {
         topics = Collections.unmodifiableSortedSet(new TreeSet<>(topics));
     }

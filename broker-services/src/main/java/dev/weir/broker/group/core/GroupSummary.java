@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
-/// One line about a group.
+/// A consumer group's entry in a listing: its id, state, member count and protocol.
 ///
-/// @param isClassic whether the members share partitions out by themselves
+/// @param isClassic whether the group uses Kafka's classic protocol
 public record GroupSummary(String group, State state, int members, boolean isClassic) {
 
-    /// What a group is at.
+    /// The state of a group, independent of its protocol.
     public enum State {
-        /// It has no members.
+        /// The group has no members.
         EMPTY,
-        /// Partitions are on their way from one member to another.
+        /// A rebalance is in progress.
         RECONCILING,
-        /// Each member has what it is to have.
+        /// Every member has its target assignment.
         STABLE;
 
         public static State of(GroupSnapshot group) {

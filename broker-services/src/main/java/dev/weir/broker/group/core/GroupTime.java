@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
-/// When an event happens.
+/// The monotonic and wall-clock time at which the group coordinator processes an event.
 ///
-/// @param nowMs monotonic, for timeouts
-/// @param wallMs milliseconds since the Unix epoch, for what outlives a coordinator
-/// @param mayExpire whether that clock may decide that something is old
+/// @param nowMs the monotonic time, for timeouts
+/// @param wallMs milliseconds since the Unix epoch, for timestamps that outlive a coordinator
+/// @param mayExpire whether the wall clock is reliable enough to expire groups and offsets
 public record GroupTime(long nowMs, long wallMs, boolean mayExpire) {
 
-    /// By a clock that is right.
+    /// Creates a time whose wall clock is considered reliable.
     public GroupTime(long nowMs, long wallMs) {
         this(nowMs, wallMs, true);
     }

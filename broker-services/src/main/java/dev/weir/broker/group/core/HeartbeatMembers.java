@@ -12,7 +12,8 @@ import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 
-/// Handles the members that send heartbeats instead of holding a stream (KIP-848).
+/// Handles the consumer group members that send heartbeats (KIP-848) instead of holding a stream
+/// open.
 ///
 /// Such a member acknowledges an assignment only if it changes what the member owns. To never wait
 /// for an acknowledgement that will not come, the coordinator follows these rules:
@@ -32,7 +33,7 @@ final class HeartbeatMembers {
     private final MemberSessions sessions;
     private final AssignmentReconciler reconciliation;
 
-    /// Not answered yet: they are once it is known what members may read.
+    /// The heartbeats whose responses wait for the next reconciliation.
     private final List<GroupEvent.Heartbeat> pendingHeartbeats = new ArrayList<>();
 
     HeartbeatMembers(
@@ -59,7 +60,7 @@ final class HeartbeatMembers {
                 new TreeMap<>());
     }
 
-    /// A member of an earlier coordinator has the time of a session to be heard of.
+    /// Gives a member that was loaded from the log one session timeout to send a heartbeat.
     void startSession(MemberState member, long nowMs) {
         var session = sessions.of(member.memberId());
         if (member.client().isSuspended()) {
@@ -78,8 +79,8 @@ final class HeartbeatMembers {
         reconciliation.markPending();
     }
 
-    /// The member has nothing in its hands. What is to be its own is given to it anew, so that
-    /// commits from before do not count.
+    /// Handles a member that rejoins with no partitions. Its partitions are assigned again in a new
+    /// epoch, which fences its earlier commits.
     void rejoin(MemberState member, CoordinatorResult result) {
         long epoch = member.epoch() + 1;
         var ownership = new TreeMap<>(member.ownership());
@@ -109,8 +110,8 @@ final class HeartbeatMembers {
                                         result));
     }
 
-    /// Releases the partitions that need no acknowledgement. Call it with an up-to-date target and
-    /// before any partition is assigned in this turn.
+    /// Releases the partitions that need no acknowledgement. Must be called with an up-to-date
+    /// target and before this reconciliation assigns any partition.
     void releaseUnused(ClusterImage image, CoordinatorResult result) {
         for (var heartbeat : pendingHeartbeats) {
             contents.member(heartbeat.memberId())
@@ -157,7 +158,7 @@ final class HeartbeatMembers {
         }
     }
 
-    /// A member is here, and gets its answer with the next [#respond].
+    /// Renews the member's session and queues its heartbeat for the next [#respond].
     void onHeartbeat(GroupEvent.Heartbeat heartbeat, CoordinatorResult result) {
         sessions.useHeartbeats(heartbeat.memberId());
         renewSession(heartbeat.memberId(), result);
@@ -170,13 +171,13 @@ final class HeartbeatMembers {
         pendingHeartbeats.add(heartbeat);
     }
 
-    /// The member's silence counts from when it has its answer.
+    /// Restarts the member's session timeout when its response is sent.
     void renewSession(String memberId, CoordinatorResult result) {
         var session = sessions.of(memberId);
         result.afterCommit(nowMs -> session.renewUntil(nowMs + config.get().sessionTimeoutMs()));
     }
 
-    /// Answers who waits.
+    /// Responds to all queued heartbeats.
     void respond(ClusterImage image, long nowMs, CoordinatorResult result) {
         for (var heartbeat : pendingHeartbeats) {
             result.addEffect(
@@ -217,8 +218,9 @@ final class HeartbeatMembers {
         AssignmentReconciler.startRevocationTimeout(member, session, result);
         boolean isEpochChanged = heartbeat.epoch() != member.epoch();
         if (isEpochChanged) {
-            // Written down although it may be nothing new: a coordinator that was replaced and does
-            // not know it never tells a member what it has let go of since.
+            // Persist the member even if it is unchanged. A deposed coordinator cannot commit the
+            // record, so it never sends the member an assignment with partitions that the member
+            // has since released.
             result.writeAssignment(new GroupRecord.MemberSaved(group, member), contents);
         }
         return new GroupEffect.HeartbeatResponse(

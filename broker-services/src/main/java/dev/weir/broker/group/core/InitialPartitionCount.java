@@ -6,14 +6,14 @@ import dev.weir.metadata.image.TopicImage;
 import java.util.Optional;
 import java.util.UUID;
 
-/// What there was of a topic when a group first wanted it. Numbers of partitions only grow, so it
-/// tells for ever which partitions are younger than the group's interest.
+/// The id and partition count that a topic had when a consumer group first subscribed to it.
+/// Partition counts only grow, so this identifies the partitions that were created later.
 ///
-/// @param topicId empty: there was no such topic
-/// @param partitions how many it had
+/// @param topicId empty if the topic did not exist
+/// @param partitions the partition count at that time
 public record InitialPartitionCount(Optional<UUID> topicId, int partitions) {
 
-    /// Nothing was there: all that comes is younger.
+    /// The value for a topic that did not exist, so all of its partitions count as created later.
     static final InitialPartitionCount ABSENT = new InitialPartitionCount(Optional.empty(), 0);
 
     static InitialPartitionCount of(Optional<TopicImage> topic) {
@@ -24,7 +24,7 @@ public record InitialPartitionCount(Optional<UUID> topicId, int partitions) {
                 .orElse(ABSENT);
     }
 
-    /// Whether a partition was there. A topic that was made again has nothing of the one before.
+    /// Returns whether the partition existed at that time. No partition of a recreated topic did.
     boolean includes(UUID id, int partition) {
         return topicId.equals(Optional.of(id)) && partition < partitions;
     }

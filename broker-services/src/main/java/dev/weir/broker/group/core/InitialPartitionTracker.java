@@ -6,9 +6,11 @@ import dev.weir.metadata.image.ClusterImage;
 import java.util.ArrayList;
 import java.util.TreeSet;
 
-/// Writes down what there was of each topic when a group began to want it. A partition that came
-/// later is read from its first record, wherever members like to begin: nobody can have meant to
-/// leave out records that came before anybody knew of the partition.
+/// Records each topic's partition count when a consumer group first subscribes to it.
+///
+/// A partition that is created later is read from its first record, regardless of the members'
+/// start position. Otherwise the group would skip the records written before it discovered the
+/// partition.
 final class InitialPartitionTracker {
 
     private final String group;
@@ -20,12 +22,12 @@ final class InitialPartitionTracker {
         this.contents = contents;
     }
 
-    /// Subscriptions, or offsets from outside, may name something new.
+    /// Requests an update because a subscription or an altered offset may refer to a new topic.
     void markStale() {
         isStale = true;
     }
 
-    /// Takes note of what is wanted for the first time.
+    /// Writes the initial partition count of every newly subscribed topic and pattern.
     void update(ClusterImage image, CoordinatorResult result) {
         if (!isStale) {
             return;
@@ -42,7 +44,8 @@ final class InitialPartitionTracker {
         for (var partition : contents.offsets().keySet()) {
             image.topics().topic(partition.topicId()).ifPresent(topic -> names.add(topic.name()));
         }
-        // What a known pattern has shown since is younger, also if it is named now.
+        // A new topic that matches an already recorded pattern was created after the subscription,
+        // even if a member now also lists it by name.
         var createdLater = new TreeSet<String>();
         var newPatterns = new ArrayList<String>();
         for (var pattern : patterns) {

@@ -4,13 +4,14 @@ package dev.weir.broker.group.core;
 import java.util.Optional;
 import java.util.UUID;
 
-/// The program that is a member.
+/// Describes the client behind a consumer group member and how it stays connected to the
+/// coordinator.
 ///
-/// @param id its own name, for people
-/// @param host where it calls from, for people; empty if that is not known
-/// @param usesHeartbeats whether it has no stream: it is a member as long as it is heard of
-/// @param proxyIncarnation the process of the node that is this member for somebody else; empty for
-///   a program that is a member itself
+/// @param id the client id, for display only
+/// @param host the client's host, for display only; empty if unknown
+/// @param usesHeartbeats whether it sends heartbeats instead of holding a stream open
+/// @param proxyIncarnation the incarnation id of the node that acts as the member on behalf of a
+///   client; empty if the client is the member itself
 /// @param isSuspended whether it is a static heartbeat member that has left and may come back
 public record MemberClientInfo(
         String id,
@@ -19,14 +20,14 @@ public record MemberClientInfo(
         Optional<UUID> proxyIncarnation,
         boolean isSuspended) {
 
-    /// A program that is a member itself.
+    /// Describes a client that is the member itself, without a proxy.
     public MemberClientInfo(String id, String host, boolean usesHeartbeats) {
         this(id, host, usesHeartbeats, Optional.empty(), false);
     }
 
-    /// A member with a stream.
+    /// Describes a member that holds a stream open.
     ///
-    /// @param proxyIncarnation as in [#proxyIncarnation()]
+    /// @param proxyIncarnation see [#proxyIncarnation()]
     public static MemberClientInfo withStream(String id, Optional<UUID> proxyIncarnation) {
         return new MemberClientInfo(id, "", false, proxyIncarnation, false);
     }

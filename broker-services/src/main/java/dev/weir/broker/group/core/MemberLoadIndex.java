@@ -14,16 +14,19 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/// Who wants each topic, the least loaded first, while partitions are handed out.
+/// Keeps the subscribers of each topic sorted by their number of assigned partitions, so that the
+/// assignor can find the least loaded member quickly.
 ///
-/// Topics that the same members want share one order, so that the cost of a hand-out grows with the
-/// number of different subscriptions, of which there is mostly one, and not with that of topics.
+/// Topics with the same subscribers share one sorted set. The cost of assigning a partition
+/// therefore grows with the number of distinct subscriptions, usually one, and not with the number
+/// of topics.
 final class MemberLoadIndex {
 
     private final Map<UUID, SortedSet<AssignmentCandidate>> byTopic = new HashMap<>();
     private final Map<String, List<SortedSet<AssignmentCandidate>>> byMember = new HashMap<>();
 
-    /// @param candidates those with the same subscription share one list of topics
+    /// @param candidates members with the same subscription must share the same list instance of
+    ///   topics
     MemberLoadIndex(List<AssignmentCandidate> candidates) {
         var bySubscription = new IdentityHashMap<List<TopicImage>, List<AssignmentCandidate>>();
         var subscriptions = new ArrayList<List<TopicImage>>();
@@ -74,7 +77,7 @@ final class MemberLoadIndex {
         return order;
     }
 
-    /// Those who want a topic, the least loaded first; never empty for a topic that anybody wants.
+    /// Returns the subscribers of a topic, least loaded first.
     SortedSet<AssignmentCandidate> subscribers(UUID topicId) {
         return byTopic.getOrDefault(topicId, new TreeSet<>());
     }

@@ -5,14 +5,15 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.Optional;
 
-/// What a coordinator knows of a member beside its records; a new coordinator begins without it.
+/// The connection state and timeouts of one member of a group with server-side assignment. This
+/// state is kept only in memory, so a new coordinator starts without it.
 final class MemberSession {
 
     static final long NEVER = Long.MAX_VALUE;
     private static final long NO_STREAM = -1;
 
-    /// Partitions to let go of. The time for it runs from when the member is told, however long the
-    /// log takes until then.
+    /// The deadline for releasing revoked partitions. It starts when the revocation is sent to the
+    /// member, so the time to commit the log does not count.
     static final class RevocationTimer {
         private final int timeoutMs;
         private long deadlineMs = NEVER;
@@ -33,7 +34,7 @@ final class MemberSession {
     private boolean needsAssignment;
     private boolean usesHeartbeats;
 
-    /// The reports of a heartbeat member.
+    /// Returns the ownership reports of a heartbeat member.
     OwnershipReportTracker reports() {
         return reports;
     }
@@ -42,31 +43,31 @@ final class MemberSession {
         return stream != NO_STREAM;
     }
 
-    /// Whether it is a live member, as far as can be known.
+    /// Returns whether the member has an open stream or an active heartbeat session.
     boolean isLive() {
         return isConnected() || usesHeartbeats;
     }
 
-    /// The member has no stream; it is here as long as it is heard of.
+    /// Marks the member as one that is kept alive by heartbeats instead of a stream.
     void useHeartbeats() {
         stream = NO_STREAM;
         sessionDeadlineMs = NEVER;
         usesHeartbeats = true;
     }
 
-    /// It has its answer, and may be silent for so long.
+    /// Sets the session deadline of a heartbeat member. Has no effect on other members.
     void renewUntil(long deadlineMs) {
         if (usesHeartbeats) {
             sessionDeadlineMs = deadlineMs;
         }
     }
 
-    /// The member's stream; only while it is connected.
+    /// Returns the id of the member's stream. Valid only while the member is connected.
     long stream() {
         return stream;
     }
 
-    /// A new stream, which has heard nothing yet.
+    /// Attaches a new stream, which has not been sent the assignment yet.
     void onConnected(long newStream) {
         stream = newStream;
         usesHeartbeats = false;
@@ -74,23 +75,23 @@ final class MemberSession {
         needsAssignment = true;
     }
 
-    /// Whether the stream has not heard its assignment yet; it has after this question.
+    /// Returns whether the stream has yet to be sent its assignment, and clears that flag.
     boolean takeNeedsAssignment() {
         boolean isNew = needsAssignment;
         needsAssignment = false;
         return isNew;
     }
 
-    /// @param deadlineMs when it is removed
+    /// @param deadlineMs the monotonic time at which the member is removed unless it reconnects
     void onDisconnected(long deadlineMs) {
         stream = NO_STREAM;
         usesHeartbeats = false;
         sessionDeadlineMs = deadlineMs;
     }
 
-    /// The member has partitions to let go of.
+    /// Creates the timer for a revocation.
     ///
-    /// @return empty if it had some before: that time goes on
+    /// @return empty if an earlier revocation is still pending; its timer keeps running
     Optional<RevocationTimer> beginRevocation(int timeoutMs) {
         if (revocationTimer != null) {
             return Optional.empty();
@@ -115,8 +116,8 @@ final class MemberSession {
         return revocationTimer == null ? NEVER : revocationTimer.deadlineMs;
     }
 
-    /// When it is removed unless it does what is expected of it; [#NEVER] if that is nothing but to
-    /// go on.
+    /// Returns the time at which the member is removed unless it reconnects or releases its revoked
+    /// partitions, or [#NEVER] if neither is awaited.
     long removedAtMs() {
         return usesHeartbeats ? revocationDeadlineMs() : deadlineMs();
     }

@@ -7,25 +7,25 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/// Which streams speak for which members of a group.
+/// Holds the sessions of a consumer group's members and maps each open stream to its member.
 ///
-/// **Invariant:** a member has at most one stream and a stream at most one member.
+/// **Invariant:** a member has at most one stream, and a stream at most one member.
 final class MemberSessions {
 
     private final Map<String, MemberSession> byMember = new HashMap<>();
     private final Map<Long, String> memberByStream = new HashMap<>();
 
-    /// A member's presence; away for ever, if nothing was heard of it.
+    /// Returns a member's session, creating a disconnected one without a deadline if there is none.
     MemberSession of(String memberId) {
         return byMember.computeIfAbsent(memberId, _ -> new MemberSession());
     }
 
-    /// Whom a stream speaks for.
+    /// Returns the id of the member that a stream belongs to.
     Optional<String> memberOf(long stream) {
         return Optional.ofNullable(memberByStream.get(stream));
     }
 
-    /// From now on this stream speaks for the member, and none before it.
+    /// Attaches a stream to the member, replacing its previous stream.
     void connect(String memberId, long stream) {
         var session = of(memberId);
         if (session.isConnected()) {
@@ -35,7 +35,7 @@ final class MemberSessions {
         memberByStream.put(stream, memberId);
     }
 
-    /// From now on the member is here without a stream.
+    /// Switches the member to heartbeats, detaching its stream if it has one.
     void useHeartbeats(String memberId) {
         var session = of(memberId);
         if (session.isConnected()) {
@@ -44,7 +44,7 @@ final class MemberSessions {
         session.useHeartbeats();
     }
 
-    /// A stream is gone; its member may come back.
+    /// Detaches a closed stream. Its member may reconnect until `deadlineMs`.
     void disconnect(long stream, long deadlineMs) {
         var memberId = memberByStream.remove(stream);
         if (memberId != null) {
@@ -52,7 +52,6 @@ final class MemberSessions {
         }
     }
 
-    /// The member is none any more.
     void remove(String memberId) {
         @Nullable MemberSession session = byMember.remove(memberId);
         if (session != null && session.isConnected()) {
@@ -60,7 +59,7 @@ final class MemberSessions {
         }
     }
 
-    /// When the next member has been away, or kept partitions, for too long; monotonic.
+    /// Returns the monotonic time at which the next session or revocation timeout expires.
     long deadlineMs() {
         return byMember.values().stream()
                 .mapToLong(MemberSession::deadlineMs)

@@ -9,15 +9,15 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// A member as it is written down. Immutable.
+/// The persisted state of a member of a group with server-side assignment: its identity,
+/// subscription, epoch and partitions. Immutable.
 ///
-/// @param memberId given by the coordinator, never used again; or chosen by the member
-/// @param instanceId name of a static member; empty for others
-/// @param client the program
-/// @param subscription what it wants
-/// @param rebalanceTimeoutMs how long it may take to let go of partitions
-/// @param epoch rises with each assignment
-/// @param ownership all that it may read or has not yet let go of
+/// @param memberId either assigned by the coordinator and never reused, or chosen by the member
+/// @param instanceId the instance id of a static member; empty for a dynamic member
+/// @param rebalanceTimeoutMs how long the member may take to release revoked partitions
+/// @param epoch the member epoch, which increases with each assignment
+/// @param ownership the assigned partitions, and the revoked ones that the member has not released
+///   yet
 public record MemberState(
         String memberId,
         String instanceId,
@@ -27,27 +27,26 @@ public record MemberState(
         long epoch,
         SortedMap<TopicIdPartition, PartitionOwnership> ownership) {
 
-    /// Copies the grants.
     public MemberState {
         ownership = Collections.unmodifiableSortedMap(new TreeMap<>(ownership));
     }
 
-    /// Whether its partitions wait for it through a restart.
+    /// Returns whether this is a static member, which keeps its partitions across a restart.
     public boolean isStatic() {
         return !instanceId.isEmpty();
     }
 
-    /// The program's own name, for people.
+    /// Returns the client id, for display only.
     public String clientId() {
         return client.id();
     }
 
-    /// Whether it has partitions that it was told to let go of.
+    /// Returns whether the member has revoked partitions that it has not released yet.
     public boolean hasPendingRevocation() {
         return ownership.values().stream().anyMatch(entry -> !entry.isAssigned());
     }
 
-    /// What it may read.
+    /// Returns the partitions that the member may read.
     SortedSet<TopicIdPartition> assigned() {
         var assigned = new TreeSet<TopicIdPartition>();
         ownership.forEach(

@@ -1,20 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
-/// A partition in a member's hands.
+/// The member epochs in which a partition was assigned to a group member and revoked from it.
 ///
-/// @param assignedEpoch the member epoch that gave it; a commit that knows only older ones is of an
-///   earlier possession and refused
-/// @param revokedEpoch the member epoch that took it away; 0 while the member may read it. It stays
-///   the member's, and nobody else's, until that epoch is acknowledged
+/// @param assignedEpoch the member epoch that assigned the partition; a commit with an older epoch
+///   belongs to an earlier period of ownership and is rejected
+/// @param revokedEpoch the member epoch that revoked the partition, or 0 while the member may read
+///   it; the member remains the sole owner until it acknowledges that epoch
 public record PartitionOwnership(long assignedEpoch, long revokedEpoch) {
 
-    /// Given now.
     static PartitionOwnership assignedAt(long epoch) {
         return new PartitionOwnership(epoch, 0);
     }
 
-    /// Whether the member may read the partition.
+    /// Returns whether the member may read the partition, that is, it has not been revoked.
     public boolean isAssigned() {
         return revokedEpoch == 0;
     }

@@ -13,11 +13,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/// All that a group's records say, but for the members of a classic one. Nothing else about a group
-/// survives its coordinator.
+/// The state of a consumer group that is rebuilt from its log records: members, partition owners
+/// and committed offsets.
 ///
-/// **Invariant:** a partition is in the hands of at most one member; a record that says otherwise
-/// is a defect and stops the coordinator.
+/// The members of a classic group are held separately. Nothing else about a group survives a
+/// coordinator change.
+///
+/// **Invariant:** a partition has at most one owner. A record that violates this is a bug and stops
+/// the coordinator.
 public final class PersistentGroupState {
 
     private final SortedMap<String, MemberState> members = new TreeMap<>();
@@ -27,23 +30,23 @@ public final class PersistentGroupState {
     private long emptySinceMs;
     private long heapBytes;
 
-    /// Takes a record of an earlier coordinator in. In a compacted log owners show only at its end:
-    /// [#rebuildOwners] has to follow.
+    /// Applies a record that was read from the log. In a compacted log, ownership is consistent
+    /// only at the end, so [#rebuildOwners] must follow the replay.
     void replay(GroupRecord record) {
         apply(record, _ -> {}, _ -> {});
     }
 
-    /// Finds the owners after a replay.
+    /// Rebuilds the index of partition owners after a replay.
     ///
-    /// @throws IllegalStateException a partition has two
+    /// @throws IllegalStateException if a partition has two owners
     void rebuildOwners() {
         owners.clear();
         members.values().forEach(this::addOwner);
     }
 
-    /// Takes a new record in.
+    /// Applies a new record.
     ///
-    /// @throws IllegalStateException a partition would have two owners
+    /// @throws IllegalStateException if a partition would have two owners
     void apply(GroupRecord record) {
         apply(record, this::removeOwner, this::addOwner);
     }
@@ -86,7 +89,7 @@ public final class PersistentGroupState {
                     GroupRecord.ClassicMemberRemoved _,
                     GroupRecord.GenerationSaved _,
                     GroupRecord.GenerationRemoved _ -> {
-                // Its classic group keeps those.
+                // ClassicGroup holds this state.
             }
             case GroupRecord.GroupEmptied(_, long sinceMs) -> emptySinceMs = sinceMs;
             case GroupRecord.GroupRemoved _ -> emptySinceMs = 0;
@@ -98,12 +101,12 @@ public final class PersistentGroupState {
             var other = owners.put(partition, member.memberId());
             if (other != null) {
                 throw new IllegalStateException(
-                        partition
-                                + " is "
+                        "partition "
+                                + partition
+                                + " is owned by member "
                                 + other
-                                + "'s and cannot be "
-                                + member.memberId()
-                                + "'s");
+                                + " and cannot also be owned by "
+                                + member.memberId());
             }
         }
     }
@@ -112,47 +115,48 @@ public final class PersistentGroupState {
         owners.keySet().removeAll(member.ownership().keySet());
     }
 
-    /// The estimated heap of the members, offsets and first sights, in bytes.
+    /// Returns the estimated heap size of the members, offsets and initial partition counts, in
+    /// bytes.
     long heapBytes() {
         return heapBytes;
     }
 
-    /// The number of partitions that members own.
+    /// Returns the number of partitions that members own.
     int ownedCount() {
         return owners.size();
     }
 
-    /// The members, by id.
+    /// Returns the members, sorted by id.
     public Collection<MemberState> members() {
         return Collections.unmodifiableCollection(members.values());
     }
 
-    /// The member with this id.
+    /// Returns the member with this id, if there is one.
     public Optional<MemberState> member(String memberId) {
         return Optional.ofNullable(members.get(memberId));
     }
 
-    /// Who has a partition in hands.
+    /// Returns the id of the member that owns a partition, if there is one.
     public Optional<String> owner(TopicIdPartition partition) {
         return Optional.ofNullable(owners.get(partition));
     }
 
-    /// What was committed, by partition.
+    /// Returns a read-only view of the committed offsets.
     public SortedMap<TopicIdPartition, CommittedOffset> offsets() {
         return Collections.unmodifiableSortedMap(offsets);
     }
 
-    /// What there was when the group first wanted something.
+    /// Returns the partition count recorded when the group first subscribed to a topic or pattern.
     Optional<InitialPartitionCount> initialCount(TopicSelector selector) {
         return Optional.ofNullable(initialCounts.get(selector));
     }
 
-    /// All that the group ever wanted.
+    /// Returns all topics and patterns that the group has ever subscribed to.
     List<TopicSelector> selectors() {
         return List.copyOf(initialCounts.keySet());
     }
 
-    /// Whether a partition was made after the group first wanted its topic.
+    /// Returns whether a partition was created after the group first subscribed to its topic.
     boolean isCreatedAfterSubscription(String topic, TopicIdPartition partition) {
         return initialCount(TopicSelector.topic(topic))
                 .filter(
@@ -161,7 +165,8 @@ public final class PersistentGroupState {
                 .isEmpty();
     }
 
-    /// When something last happened to a group without members: wall clock, in milliseconds.
+    /// Returns the later of the last commit and the time at which the group became empty, in
+    /// milliseconds since the Unix epoch.
     long idleSinceMs() {
         long lastCommitMs =
                 offsets.values().stream().mapToLong(CommittedOffset::committedAtMs).max().orElse(0);
@@ -173,7 +178,7 @@ public final class PersistentGroupState {
         return emptySinceMs != 0;
     }
 
-    /// Whether there is nothing to remember.
+    /// Returns whether the group has no members, no offsets and no record of having become empty.
     boolean hasNoState() {
         return members.isEmpty() && offsets.isEmpty() && emptySinceMs == 0;
     }

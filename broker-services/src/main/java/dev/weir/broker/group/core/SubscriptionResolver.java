@@ -11,20 +11,22 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Which topics subscriptions mean, in one state of the metadata.
+/// Resolves the topic names and patterns of subscriptions to the topics that exist in one metadata
+/// image.
 ///
-/// A pattern is evaluated in time linear to the names: whoever sends one cannot hold others up.
+/// Patterns are evaluated in time linear in the length of the names, so a client cannot stall the
+/// coordinator with an expensive one.
 public final class SubscriptionResolver {
 
     private final TopicsImage topics;
     private final Map<String, List<TopicImage>> byPattern = new HashMap<>();
 
-    /// @param topics there are
+    /// @param topics the existing topics
     public SubscriptionResolver(TopicsImage topics) {
         this.topics = topics;
     }
 
-    /// What a member wants and what is no topic: names, and the pattern if no name matches it.
+    /// Returns the subscribed names that are not topics, plus the pattern if it matches no topic.
     public List<String> missing(GroupSubscription subscription) {
         var missing = new ArrayList<String>();
         for (var name : subscription.topics()) {
@@ -39,7 +41,8 @@ public final class SubscriptionResolver {
         return missing;
     }
 
-    /// The topics that exist and that a member wants, each once, by name.
+    /// Returns the existing topics of a subscription, each once: first the named topics, then those
+    /// that match the pattern.
     public List<TopicImage> resolve(GroupSubscription subscription) {
         var subscribed = new ArrayList<TopicImage>();
         for (var name : subscription.topics()) {
@@ -55,7 +58,7 @@ public final class SubscriptionResolver {
         return subscribed;
     }
 
-    /// The topics whose whole name matches.
+    /// Returns the topics whose whole name matches `pattern`, excluding internal topics.
     List<TopicImage> matching(String pattern) {
         return byPattern.computeIfAbsent(pattern, this::find);
     }

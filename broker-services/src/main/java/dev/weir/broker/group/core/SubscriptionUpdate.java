@@ -5,10 +5,12 @@ import java.util.Collections;
 import java.util.Optional;
 import java.util.SortedSet;
 
-/// What a member wants to read other than before. Empty: as before.
+/// The changes to a member's subscription that a heartbeat carries. An empty component is
+/// unchanged.
 ///
-/// @param topics names, existing or not
-/// @param pattern RE2 expression that whole names match; of no length for none
+/// @param topics the topic names, which need not exist
+/// @param pattern an RE2 expression that must match a whole topic name; the empty string removes
+///   the pattern
 public record SubscriptionUpdate(
         Optional<SortedSet<String>> topics,
         Optional<String> pattern,
@@ -18,12 +20,12 @@ public record SubscriptionUpdate(
     private static final GroupSubscription EMPTY =
             new GroupSubscription(Collections.emptySortedSet(), "", AssignmentStrategy.STICKY, "");
 
-    /// What a member wants that wanted nothing before.
+    /// Returns the subscription of a new member, with defaults for the empty components.
     GroupSubscription toSubscription() {
         return applyTo(EMPTY);
     }
 
-    /// Whether the subscription stays as it is.
+    /// Returns whether this update changes nothing.
     boolean isEmpty() {
         return topics.isEmpty() && pattern.isEmpty() && assignor.isEmpty() && rack.isEmpty();
     }

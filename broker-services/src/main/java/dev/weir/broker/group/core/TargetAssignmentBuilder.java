@@ -19,10 +19,11 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Spreads partitions over members. The same members in the same metadata give the same result.
+/// Computes a consumer group's target assignment of partitions to members. It is deterministic: the
+/// same members and metadata give the same result.
 ///
-/// Every partition that anybody wants is somebody's. With `STICKY`, `UNIFORM` and `RACK` no member
-/// has two more than another that could have one of them.
+/// Every subscribed partition is assigned. With `STICKY`, `UNIFORM` and `RACK`, no member has two
+/// or more partitions more than another member that could take one of them.
 final class TargetAssignmentBuilder {
 
     private final ClusterImage image;
@@ -52,7 +53,7 @@ final class TargetAssignmentBuilder {
         this.loadIndex = new MemberLoadIndex(candidates);
     }
 
-    /// Who should have what, by member id.
+    /// Returns the target assignment, by member id.
     static Map<String, SortedSet<TopicIdPartition>> build(
             ClusterImage image, Collection<MemberState> members) {
         if (members.isEmpty()) {
@@ -67,7 +68,8 @@ final class TargetAssignmentBuilder {
         return result;
     }
 
-    /// What most members ask for; of equals the first in the order of [AssignmentStrategy].
+    /// Returns the strategy that most members prefer. A tie goes to the one declared first in
+    /// [AssignmentStrategy].
     static AssignmentStrategy selectAssignor(Collection<MemberState> members) {
         var votes = new EnumMap<AssignmentStrategy, Integer>(AssignmentStrategy.class);
         for (var member : members) {
@@ -107,7 +109,8 @@ final class TargetAssignmentBuilder {
         boolean test(AssignmentCandidate candidate, TopicIdPartition partition);
     }
 
-    /// Members keep what they have and still want.
+    /// Lets members keep their current partitions if they still subscribe to them and `predicate`
+    /// holds.
     private void retainCurrent(RetainPredicate predicate) {
         for (var candidate : candidates) {
             for (var partition : candidate.current) {
@@ -121,7 +124,7 @@ final class TargetAssignmentBuilder {
         }
     }
 
-    /// What nobody has goes to who has least.
+    /// Gives each unassigned partition to its least loaded subscriber.
     private void assignRemaining() {
         var assigned = assignedPartitions();
         for (var topic : topics) {
@@ -133,8 +136,8 @@ final class TargetAssignmentBuilder {
         }
     }
 
-    /// What nobody has goes to who has least of those near it, while they have not more than others
-    /// will.
+    /// Gives each unassigned partition to the least loaded subscriber that shares a rack with one
+    /// of its replicas and is below the fair share, if there is one.
     private void assignRemainingByRack() {
         var assigned = assignedPartitions();
         int partitionCount = topics.stream().mapToInt(topic -> topic.partitions().size()).sum();
@@ -152,8 +155,8 @@ final class TargetAssignmentBuilder {
         }
     }
 
-    /// Moves partitions to members that have at least two fewer, until there are none. Each move
-    /// makes the sum of the squared loads smaller, so it ends.
+    /// Moves partitions to members that have at least two fewer, until no such move remains. Each
+    /// move reduces the sum of the squared loads, so the loop terminates.
     private void balance() {
         boolean isMoved = true;
         while (isMoved) {
@@ -171,7 +174,8 @@ final class TargetAssignmentBuilder {
         }
     }
 
-    /// The first members have one partition more where the division leaves a rest.
+    /// Assigns contiguous ranges. If the partitions do not divide evenly, the first members get one
+    /// more.
     private void assignRanges(TopicImage topic) {
         var subscribers = new ArrayList<>(loadIndex.subscribers(topic.topicId()));
         subscribers.sort(Comparator.comparing(candidate -> candidate.memberId));

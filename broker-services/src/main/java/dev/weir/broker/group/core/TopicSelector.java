@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
-/// What a subscription names.
+/// One entry of a consumer group subscription: either a topic name or a regular expression that
+/// matches topic names.
 ///
-/// @param text a topic's name, or the pattern
+/// @param text the topic name or the pattern
 public record TopicSelector(String text, boolean isPattern) {
 
     static TopicSelector topic(String name) {

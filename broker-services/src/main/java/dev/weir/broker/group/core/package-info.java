@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Consumer groups as a pure function of events and time: who is a member, who may read which
-/// partition, how far each group got.
+/// The group coordinator's deterministic state machines, which manage group membership, partition
+/// assignment and committed offsets.
 ///
-/// [dev.weir.broker.group.core.GroupCoordinatorShard] owns the groups of one partition of the log
-/// in which they are written down; [dev.weir.broker.group.core.ConsumerGroup] owns one of them.
-/// Sees images of the metadata; no log, no stream, no clock.
+/// [dev.weir.broker.group.core.GroupCoordinatorShard] holds the groups of one `__consumer_offsets`
+/// partition. [dev.weir.broker.group.core.Group] is one of these groups, and
+/// [dev.weir.broker.group.core.ConsumerGroup] implements its server-side assignment. Their inputs
+/// are events, the time and metadata images. They do not access the log, streams or a clock.
 @NullMarked
 package dev.weir.broker.group.core;
 

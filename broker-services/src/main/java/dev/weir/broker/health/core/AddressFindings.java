@@ -16,11 +16,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Findings about duplicate and unreachable addresses. Each names the node that is at fault, not
-/// the nodes that suffer from it.
+/// Checks cluster health for duplicate and unreachable node addresses. Each finding names the node
+/// that is at fault, not the nodes that are affected by it.
 final class AddressFindings {
 
-    /// Probes must have failed for this long, so that a restart or a lost packet is no finding.
+    /// How long probes must have failed, so that a restart or a lost packet is not reported.
     private static final long UNREACHABLE_THRESHOLD_MS = 2_500;
 
     private AddressFindings() {}
@@ -56,7 +56,7 @@ final class AddressFindings {
                         FindingText.capitalize(FindingText.nodes(nodes))
                                 + " advertise the same address, "
                                 + address,
-                        "Requests for one of them reach another. Give each node its own "
+                        "Requests for one of these nodes can reach another. Give each node its own "
                                 + (listener == Listener.CLIENT ? "" : "internal.")
                                 + "advertised.address and restart it.")
                 .withCommand("weir cluster describe");
@@ -71,7 +71,7 @@ final class AddressFindings {
                         .add(facts.nodeId());
             }
         }
-        // A node that reaches none of several others is the common cause.
+        // If a node reaches none of several others, that node is the likely cause.
         for (var observer : facts.unfenced()) {
             var others = facts.unfenced().stream().filter(each -> !each.equals(observer)).toList();
             if (others.size() > 1
@@ -121,7 +121,7 @@ final class AddressFindings {
         return ClusterFinding.degraded(
                 HealthCode.NODE_UNREACHABLE,
                 Subject.node(node.nodeId()),
-                "Node %d does not answer %s at %s"
+                "Node %d does not respond to %s at %s"
                         .formatted(node.nodeId(), FindingText.nodes(observers), address),
                 "Replication and forwarded requests need this address. "
                         + (isOnlyLocal

@@ -15,17 +15,19 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.SortedMap;
 
-/// The input of the health evaluation. Immutable.
+/// The input to the health evaluation: one node's view of the metadata and the status reports that
+/// it collected from the other nodes. Immutable.
 ///
 /// @param nodeId the evaluating node
-/// @param image its newest metadata, which may be out of date
-/// @param configs of that image
-/// @param leaderId the quorum leader that the evaluating node believes in
-/// @param unhealthyPartitions partitions without a leader or with replicas out of sync, and since
-///   when: wall time, 0 if that is not known
-/// @param fencedSinceMs by node id, likewise
+/// @param image its latest metadata image, which may be out of date
+/// @param configs resolves configuration values in that image
+/// @param leaderId the quorum leader known to the evaluating node
+/// @param unhealthyPartitions the offline and under-replicated partitions, each with the wall-clock
+///   time at which it became so, or 0 if unknown
+/// @param fencedSinceMs the wall-clock time at which each fenced node was fenced, by node id; 0 if
+///   unknown
 /// @param clusterStatus the reports of the nodes that responded
-/// @param trends of the groups' lag, by group name
+/// @param trends the lag trend of each consumer group, by group id
 /// @param hasKafkaGateway whether Kafka clients use one address for the whole cluster, so that no
 ///   client depends on the client addresses of the nodes
 public record ClusterFacts(

@@ -4,13 +4,15 @@ package dev.weir.broker.health.core;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.problem.core.Severity;
 
-/// One thing that is wrong in the cluster. Immutable.
+/// One problem found by the cluster health evaluation, with its severity, cause and remedy.
+/// Immutable.
 ///
-/// @param actionRequired whether it stays so until somebody acts; else it mends itself
-/// @param title what it is and whom it concerns, on one line
-/// @param detail why, and what to do, on one line
-/// @param command a command line that says more; empty: there is none
-/// @param sinceMs wall time; 0: not known
+/// @param actionRequired true if it persists until an operator acts, false if it resolves
+///   automatically
+/// @param title the problem and what it affects, on one line
+/// @param detail the cause and the remedy, on one line
+/// @param command a command line that shows more detail; empty if there is none
+/// @param sinceMs the wall-clock time at which the problem began; 0 if unknown
 public record ClusterFinding(
         HealthCode code,
         Severity severity,
@@ -21,12 +23,12 @@ public record ClusterFinding(
         String command,
         long sinceMs) {
 
-    /// What it is about.
+    /// The resource that a finding is about.
     ///
-    /// @param name of the topic, group or node; empty for the cluster
+    /// @param name the topic name, group id or node id; empty for the cluster
     public record Subject(Kind kind, String name) {
 
-        /// Kinds of subjects.
+        /// The type of the resource.
         public enum Kind {
             CLUSTER,
             TOPIC,

@@ -4,14 +4,15 @@ package dev.weir.broker.health.core;
 import java.util.List;
 import java.util.Optional;
 
-/// The result of the health evaluation. Immutable. Whatever is unknown is empty, never zero.
+/// The result of evaluating the cluster's health: an overall status, the problems found, and
+/// summary counts. Unknown values are empty, never zero. Immutable.
 ///
-/// @param isReady whether the next node of a rolling restart may be stopped: every node serves and
-///   is reachable, every voter is in contact, every replica is in sync, and nothing is broken
-/// @param title the result in one sentence
+/// @param isReady whether the next node of a rolling restart may be stopped: every node is unfenced
+///   and reachable, every voter is in contact, every replica is in sync, and no finding is `BROKEN`
+/// @param title a short summary of the result
 /// @param detail what still works, or what is unknown
-/// @param findings first those that need an operator, then by severity
-/// @param metadataOffset of the image that was evaluated
+/// @param findings sorted with those that need an operator first, then by severity
+/// @param metadataOffset the offset of the image that was evaluated
 /// @param quorum empty if no active controller responded
 /// @param counts empty if the evaluating node's metadata may be out of date
 /// @param lag empty if some groups or partitions were not reported and no other group lags
@@ -30,24 +31,24 @@ public record ClusterHealth(
     public enum Status {
         /// There are no findings.
         HEALTHY,
-        /// There are findings, and none is broken.
+        /// There are findings, but none has severity `BROKEN`.
         DEGRADED,
-        /// At least one finding is broken.
+        /// At least one finding has severity `BROKEN`.
         UNHEALTHY,
         /// Nothing is known to be broken, but the evaluating node's metadata is out of date.
         UNKNOWN
     }
 
-    /// Partitions and nodes that are not in order.
+    /// The numbers of unhealthy partitions and fenced nodes.
     ///
     /// @param offline partitions without a leader
     /// @param underMinIsr partitions that have a leader and reject writes with acks=all
     /// @param outOfSync partitions without a leader or with a replica out of sync
     public record Counts(int offline, int underMinIsr, int outOfSync, int fencedNodes) {}
 
-    /// The lag of the consumer groups, without abandoned ones.
+    /// The lag of the consumer groups, excluding abandoned ones.
     ///
-    /// @param maxMs the age of the oldest unread record
-    /// @param growingGroups groups whose lag grew in the last minute
+    /// @param maxMs the age of the oldest unconsumed record
+    /// @param growingGroups the number of groups whose lag grew in the last minute
     public record Lag(long maxMs, int growingGroups) {}
 }

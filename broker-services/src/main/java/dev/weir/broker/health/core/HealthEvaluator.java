@@ -15,15 +15,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/// Evaluates the health of the cluster. It is the only place that does: every view shows its
-/// result.
+/// Computes the cluster's health status and list of problems from metadata and node status reports.
+/// The CLI, the console and the metrics all display this one result.
 ///
 /// The cluster is healthy only on positive evidence: an active controller has responded, the
 /// evaluating node's metadata is as new as the controller's, and every unfenced node has reported.
-/// A pure function; see ADR 0027.
+/// The evaluation is a pure function; see ADR 0027.
 public final class HealthEvaluator {
 
-    /// Findings that hold up a rolling restart although they are not broken.
+    /// The findings that block a rolling restart even though their severity is not `BROKEN`.
     private static final Set<HealthCode> NOT_READY =
             EnumSet.of(
                     HealthCode.VOTER_UNREACHABLE,
@@ -34,7 +34,7 @@ public final class HealthEvaluator {
                     HealthCode.NODE_STALLED,
                     HealthCode.PARTITIONS_UNDER_REPLICATED);
 
-    /// Findings that are not broken, but under which some requests may fail or wait.
+    /// The findings that are not `BROKEN` but may make some requests fail or wait.
     private static final Set<HealthCode> MAY_FAIL_REQUESTS =
             EnumSet.of(
                     HealthCode.METADATA_STALE,
@@ -65,7 +65,7 @@ public final class HealthEvaluator {
         groups = LaggingGroups.of(facts);
     }
 
-    /// Evaluates the facts.
+    /// Returns the cluster's health according to `facts`.
     public static ClusterHealth evaluate(ClusterFacts facts) {
         var evaluator = new HealthEvaluator(facts);
         evaluator.collectFindings();
@@ -98,7 +98,7 @@ public final class HealthEvaluator {
                 HealthCode.METADATA_STALE,
                 Subject.node(facts.nodeId()),
                 "The metadata of node " + facts.nodeId() + " is out of date",
-                "It is at offset %d and the controller is at %d. Ask the controller, node %d."
+                "It is at offset %d and the controller is at %d. Query the controller, node %d, for the current state."
                         .formatted(
                                 facts.image().offset(),
                                 known.metadataOffset(),
@@ -150,23 +150,23 @@ public final class HealthEvaluator {
 
     private String title(Status status) {
         if (quorum.isEmpty()) {
-            return "Node " + facts.nodeId() + " reaches no active controller.";
+            return "Node " + facts.nodeId() + " cannot reach an active controller.";
         }
         if (!isMetadataCurrent) {
-            return "Node " + facts.nodeId() + " cannot tell the state of the cluster.";
+            return "Node " + facts.nodeId() + " cannot determine the state of the cluster.";
         }
         if (partitions.leaderless() > 0) {
             return FindingText.partitions(partitions.leaderless())
                     + (partitions.leaderless() == 1 ? " has" : " have")
-                    + " no leader: nothing is written or read there.";
+                    + " no leader and cannot be read or written.";
         }
         if (partitions.underMinIsr() > 0) {
             return FindingText.partitions(partitions.underMinIsr())
-                    + (partitions.underMinIsr() == 1 ? " takes" : " take")
-                    + " no writes.";
+                    + (partitions.underMinIsr() == 1 ? " rejects" : " reject")
+                    + " writes with acks=all.";
         }
         if (status == Status.HEALTHY) {
-            return "All is well.";
+            return "The cluster is healthy.";
         }
         if (status == Status.UNHEALTHY) {
             return FindingText.sentence(findings.getFirst().title());
@@ -174,30 +174,30 @@ public final class HealthEvaluator {
         var service =
                 hasAny(MAY_FAIL_REQUESTS)
                         ? "Some writes or reads may fail. "
-                        : "Writes and reads go on. ";
+                        : "Writes and reads are working. ";
         long actionCount = findings.stream().filter(ClusterFinding::actionRequired).count();
         return switch ((int) actionCount) {
-            case 0 -> service + "What is wrong mends itself.";
-            case 1 -> service + "One thing needs you.";
-            default -> service + FindingText.count(actionCount) + " things need you.";
+            case 0 -> service + "The problems should resolve automatically.";
+            case 1 -> service + "One problem requires action.";
+            default -> service + FindingText.count(actionCount) + " problems require action.";
         };
     }
 
     private String detail() {
         if (!isMetadataCurrent) {
-            return "The state of the partitions is unknown, because this node's metadata may be out"
-                    + " of date. Of the %d nodes that it knows, %s responded."
-                            .formatted(
-                                    facts.image().brokers().all().size(),
-                                    FindingText.nodes(facts.clusterStatus().nodes().keySet()));
+            return "The state of the partitions is unknown, because this node's metadata may be out of date. Of the %d known nodes, %s responded."
+                    .formatted(
+                            facts.image().brokers().all().size(),
+                            FindingText.nodes(facts.clusterStatus().nodes().keySet()));
         }
         var serving = facts.unfenced();
         long responding =
                 serving.stream().filter(node -> facts.hasResponded(node.nodeId())).count();
         var nodes =
-                FindingText.count(responding) + (responding == 1 ? " node serves" : " nodes serve");
+                FindingText.count(responding)
+                        + (responding == 1 ? " node is serving" : " nodes are serving");
         if (findings.isEmpty()) {
-            return nodes + ", every replica is in sync, " + lagDetail();
+            return nodes + ", every replica is in sync, and " + lagDetail();
         }
         long all = facts.image().topics().partitionCount();
         if (partitions.leaderless() > 0) {
@@ -211,13 +211,13 @@ public final class HealthEvaluator {
                     + " have enough replicas in sync.";
         }
         return nodes
-                + ", every partition has a leader."
+                + ", and every partition has a leader."
                 + (partitions.withSingleIsr() == 0
                         ? ""
                         : " "
                                 + FindingText.partitions(partitions.withSingleIsr())
                                 + (partitions.withSingleIsr() == 1 ? " has" : " have")
-                                + " one good copy now.");
+                                + " only one in-sync replica.");
     }
 
     private String lagDetail() {
@@ -232,6 +232,6 @@ public final class HealthEvaluator {
                                 + ".")
                 + (groups.ignored() == 0
                         ? ""
-                        : " Groups with unread records and no members: " + groups.ignored() + ".");
+                        : " Groups with lag and no members: " + groups.ignored() + ".");
     }
 }

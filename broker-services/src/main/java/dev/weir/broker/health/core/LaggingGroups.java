@@ -18,21 +18,21 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 
-/// Decides which consumer groups lag enough to need an operator.
+/// Determines which consumer groups lag enough to be reported as a health problem.
 ///
-/// Only lag that a consumer is expected to work off counts: in the partitions that the members
-/// subscribe to, or, without members, in those that were written since the group was last active. A
-/// partition without a committed offset has an unknown lag and never counts.
+/// Only lag that a consumer is expected to catch up on counts: lag in the partitions that the
+/// members subscribe to or, for a group without members, in those written since it was last active.
+/// A partition without a committed offset has an unknown lag and never counts.
 ///
-/// @param groups those whose lag counts, the worst first
-/// @param ignored the number of groups without members whose unread records do not count
+/// @param groups the groups whose lag counts, worst first
+/// @param ignored the number of groups without members whose lag does not count
 /// @param unknown the number of groups with members and a partition whose lag is unknown
 record LaggingGroups(List<LaggingGroup> groups, int ignored, int unknown) {
 
-    /// A lag that does not grow is a finding from this age on.
+    /// The time lag at which a group whose lag is not growing is reported.
     private static final long STEADY_LAG_THRESHOLD_MS = 10 * 60_000;
 
-    /// A lag that grows, or that has no consumer, is a finding from this age on.
+    /// The time lag at which a group is reported if its lag is growing or it has no consumer.
     private static final long GROWING_LAG_THRESHOLD_MS = 60_000;
 
     /// A group without members or commits for this long is abandoned.
@@ -43,13 +43,13 @@ record LaggingGroups(List<LaggingGroup> groups, int ignored, int unknown) {
                     .thenComparingLong(LaggingGroup::lagMs)
                     .reversed();
 
-    /// One group with lag.
+    /// A group with lag.
     ///
-    /// @param topic that has its oldest unread record
+    /// @param topic the topic of its oldest unconsumed record
     /// @param lagMs the age of that record
     /// @param member the label of the member that owns that record's partition; empty if none does
-    /// @param stoppedSinceMs wall time; present if it has had no members and no commits for a
-    ///   minute
+    /// @param stoppedSinceMs the wall-clock time of its last activity; present if it has had no
+    ///   members and no commits for a minute
     record LaggingGroup(
             String name,
             String topic,
@@ -60,7 +60,8 @@ record LaggingGroups(List<LaggingGroup> groups, int ignored, int unknown) {
             OptionalLong stoppedSinceMs) {}
 
     static LaggingGroups of(ClusterFacts facts) {
-        // Two coordinators can report a group while it moves; the survey keeps one of the reports.
+        // Two coordinators can report the same group during a coordinator change; only one report
+        // is kept.
         var reports = new TreeMap<String, GroupReport>();
         for (var node : facts.clusterStatus().nodes().values()) {
             node.groups().forEach(report -> reports.put(report.summary().group(), report));
@@ -167,7 +168,7 @@ record LaggingGroups(List<LaggingGroup> groups, int ignored, int unknown) {
         return ClusterFinding.degraded(
                         HealthCode.GROUP_WITHOUT_MEMBERS,
                         Subject.group(group.name),
-                        "%s has no members and is %s behind in %s"
+                        "Group %s has no members and is %s behind in %s"
                                 .formatted(
                                         group.name, FindingText.duration(group.lagMs), group.topic),
                         "Its lag is "
@@ -182,15 +183,18 @@ record LaggingGroups(List<LaggingGroup> groups, int ignored, int unknown) {
         return ClusterFinding.degraded(
                 HealthCode.GROUP_LAGGING,
                 Subject.group(group.name),
-                group.name
+                "Group "
+                        + group.name
                         + " is "
                         + FindingText.duration(group.lagMs)
                         + " behind in "
                         + group.topic
-                        + (group.isGrowing ? ", and falls further back" : ""),
+                        + (group.isGrowing ? ", and its lag is growing" : ""),
                 (group.member.isEmpty()
-                                ? "No member has these partitions."
-                                : "Member " + group.member + " has the oldest of them.")
-                        + " Look at it, or start another member.");
+                                ? "No member owns the partition that is furthest behind."
+                                : "Member "
+                                        + group.member
+                                        + " owns the partition that is furthest behind.")
+                        + " Check the consumers, or start another one.");
     }
 }

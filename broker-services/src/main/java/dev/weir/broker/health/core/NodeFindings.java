@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Findings about nodes that are fenced or have a failed disk, according to the metadata.
+/// Checks cluster health for nodes that the metadata shows as fenced or as having a failed disk.
 final class NodeFindings {
 
     /// Nodes that were fenced within this time of each other probably have a common cause.
@@ -35,9 +35,9 @@ final class NodeFindings {
                                         + " of node "
                                         + broker.nodeId()
                                         + " failed",
-                                "Other nodes lead what was there. The node's log names the first"
-                                        + " error: repair or replace the disk, then start the node"
-                                        + " again."));
+                                "Other replicas take over the affected partitions. The node's log"
+                                        + " shows the first error. Repair or replace the disk, then"
+                                        + " restart the node."));
             }
         }
         return findings;
@@ -66,13 +66,13 @@ final class NodeFindings {
                         Subject.node(nodes.getFirst()),
                         FindingText.capitalize(FindingText.nodes(nodes))
                                 + (nodes.size() == 1 ? " is" : " are")
-                                + " not heard",
+                                + " fenced (down or unreachable)",
                         (isCorrelated
-                                        ? "They went at the same time: look at what they share,"
-                                                + " power or network."
-                                        : "Start it again, or look at its log and its network."
-                                                + " Others lead what it led, where they have a"
-                                                + " copy.")
+                                        ? "They were fenced at the same time. Check for a common"
+                                                + " cause, such as power or the network."
+                                        : "Restart the node, or check its log and its network. Its"
+                                                + " partitions fail over to other in-sync replicas"
+                                                + " where there are any.")
                                 + margin)
                 .withSinceMs(first);
     }

@@ -14,18 +14,19 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// Findings about what one node reports of itself.
+/// Checks one node's status report for health problems: stalls, failing requests, full disks,
+/// garbage collection overload, an unreliable clock and faulty replicas.
 final class NodeReportFindings {
 
-    /// A symptom that lasts this long is a finding. With the sampling period and the time for a
-    /// survey, this keeps a failure from staying unreported for more than 10 s.
+    /// How long a symptom must last to be reported. Together with the sampling period and the time
+    /// to collect status reports, this keeps a failure from staying unreported for more than 10 s.
     static final long SYMPTOM_THRESHOLD_MS = 3_500;
 
-    /// A disk with a smaller share of free space needs an operator.
+    /// A disk with a smaller fraction of free space is reported as nearly full.
     private static final double MIN_FREE_RATIO = 0.10;
 
-    /// A disk with less free space accepts no more records: logs leave 64 MiB to the metadata, and
-    /// grow in steps of several MiB.
+    /// A disk with less free space accepts no more records: logs reserve 64 MiB for the metadata,
+    /// and grow in steps of several MiB.
     private static final long FULL_BYTES = 72L << 20;
 
     private final ClusterFacts facts;
@@ -74,8 +75,8 @@ final class NodeReportFindings {
                     node
                             + " has been waiting for a disk or a thread for "
                             + FindingText.duration(diagnostics.oldestWorkMs()),
-                    "Requests that need it wait as well. Check its disks (dmesg, iostat) and its"
-                            + " CPU load.");
+                    "Requests that depend on it are delayed too. Check the node's disks (dmesg,"
+                            + " iostat) and its CPU load.");
         }
         if (facts.isFenced(report.nodeId())) {
             return;
@@ -100,7 +101,8 @@ final class NodeReportFindings {
                     node
                             + " keeps rejecting client requests: "
                             + FindingText.abbreviatedList(reasons),
-                    "If no other finding explains it, see the node's log and docs/errors.md.");
+                    "If no other finding explains it, see the node's log and"
+                            + " docs/reference/errors.md.");
         }
         if (!report.isComplete()) {
             findings.add(
@@ -125,9 +127,9 @@ final class NodeReportFindings {
                         .anyMatch(fault -> fault.kind() == ReplicaFault.Kind.FULL);
         for (var disk : disks) {
             var remedy =
-                    "Free space at "
+                    "Free up space at "
                             + disk.path()
-                            + ", or let a large topic keep less (retention.bytes). ";
+                            + ", or lower retention.bytes for a large topic. ";
             if (disk.freeBytes() < FULL_BYTES || (isRejecting && disk.equals(disks.getFirst()))) {
                 findings.add(
                         ClusterFinding.broken(
@@ -135,13 +137,17 @@ final class NodeReportFindings {
                                 subject,
                                 "The disk of node %d at %s is full"
                                         .formatted(report.nodeId(), disk.path()),
-                                remedy + "Its replicas accept no more records; reads go on."));
+                                remedy
+                                        + "The replicas on this disk reject writes, but reads still"
+                                        + " work."));
             } else if (freeRatio(disk) < MIN_FREE_RATIO) {
                 long used = 100 - disk.freeBytes() * 100 / disk.totalBytes();
                 degraded(
                         HealthCode.DISK_NEARLY_FULL,
                         "The disk of node " + report.nodeId() + " is " + used + " % full",
-                        remedy + "At the end writes are refused, and reads go on.");
+                        remedy
+                                + "Once the disk is full, writes are rejected, but reads still"
+                                + " work.");
             }
         }
     }
@@ -167,9 +173,11 @@ final class NodeReportFindings {
                     ClusterFinding.degraded(
                                     HealthCode.CLOCK_UNRELIABLE,
                                     subject,
-                                    node + " removes nothing for its age",
+                                    node
+                                            + " has an unreliable clock and has suspended"
+                                            + " time-based retention",
                                     FindingText.sentence(warning)
-                                            + " Set the clocks right, by NTP for example.")
+                                            + " Synchronize the clocks, for example with NTP.")
                             .withCommand("weir cluster describe"));
         }
     }
@@ -200,7 +208,7 @@ final class NodeReportFindings {
                             ClusterFinding.broken(
                                     HealthCode.HIGH_WATERMARK_STALLED,
                                     subject,
-                                    "%s leads %s and has committed nothing there for %s"
+                                    "%s leads %s, whose high watermark has not advanced for %s"
                                             .formatted(
                                                     node,
                                                     example,
@@ -213,7 +221,7 @@ final class NodeReportFindings {
                                     HealthCode.REPLICAS_OFFLINE,
                                     subject,
                                     node + " cannot use its replica of " + replicas,
-                                    "The node's log names the cause."));
+                                    "See the node's log for the cause."));
             case CORRUPT ->
                     Optional.of(
                             ClusterFinding.degraded(
@@ -230,9 +238,9 @@ final class NodeReportFindings {
                                     node
                                             + " has committed records that the leader lacks in "
                                             + replicas,
-                                    "It keeps them and does not follow. See WeirReplicaAhead in"
-                                            + " docs/runbook.md."));
-            // Reported by the name of the disk.
+                                    "The replica keeps these records and has stopped replicating."
+                                            + " See WeirReplicaAhead in docs/guides/runbook.md."));
+            // addDisks() reports this, with the path of the disk.
             case FULL -> Optional.empty();
         };
     }

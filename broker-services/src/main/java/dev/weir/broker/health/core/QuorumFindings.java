@@ -10,7 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Findings about the controller and the voters of the metadata quorum.
+/// Checks cluster health for a missing or unresponsive controller, and for metadata quorum voters
+/// that are unreachable or not registered.
 final class QuorumFindings {
 
     private static final String COMMAND = "weir cluster quorum";
@@ -24,7 +25,8 @@ final class QuorumFindings {
         var quorum = known.get();
         var findings = new ArrayList<ClusterFinding>();
         for (var voter : quorum.unavailable()) {
-            // The finding about a fenced node states the margin.
+            // A fenced node has its own finding, which already states how many more voters may
+            // fail.
             if (facts.image().brokers().broker(voter.nodeId()).stream()
                     .noneMatch(BrokerState::isFenced)) {
                 findings.add(unreachable(voter, quorum));
@@ -46,19 +48,19 @@ final class QuorumFindings {
                     HealthCode.CONTROLLER_UNRESPONSIVE,
                     Subject.cluster(),
                     "The controller, node " + leaderId + ", does not respond",
-                    "It was the last leader of the metadata quorum that node "
+                    "It is the last leader of the metadata quorum known to node "
                             + facts.nodeId()
-                            + " knows. Check its process, its log and the network.");
+                            + ". Check its process, its log and the network.");
         }
         return ClusterFinding.broken(
                 HealthCode.NO_CONTROLLER,
                 Subject.cluster(),
                 "No controller is active",
-                "No partition gets a new leader and no topic can be created until a majority of"
-                        + " the voters is running and connected. Start the voters that are down. If"
-                        + " they are running, ask one of them: node "
+                "No partition gets a new leader and no topic can be created until a majority of the"
+                    + " voters is running and connected. Start the voters that are down. If they"
+                    + " are running, query one of them directly: node "
                         + facts.nodeId()
-                        + " may be cut off.");
+                        + " may be partitioned from them.");
     }
 
     private static ClusterFinding unregistered(Voter voter) {

@@ -12,15 +12,17 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// The margin of the metadata quorum, as the active controller reported it. Immutable.
+/// The health of the metadata quorum as reported by the active controller: which voters are
+/// unavailable, and how many more can fail. Immutable.
 ///
-/// @param metadataOffset of the controller's image
-/// @param voters the whole configuration
+/// @param metadataOffset the offset of the controller's metadata image
+/// @param voters all configured voters
 /// @param unavailable the voters that are not in contact with the controller
 public record QuorumHealth(
         int controllerId, long metadataOffset, List<Voter> voters, List<Voter> unavailable) {
 
-    /// Voters respond several times a second.
+    /// The time without contact after which a voter is unavailable. Voters normally respond several
+    /// times a second.
     private static final long CONTACT_TIMEOUT_MS = 4_000;
 
     /// Returns the view of the responding controller with the highest term, unless it has lost
@@ -50,7 +52,7 @@ public record QuorumHealth(
         return new QuorumHealth(controllerId, view.metadataOffset(), view.voters(), unavailable);
     }
 
-    /// A node that has just stopped is known to be gone before its contact times out.
+    /// Detects a node that has just stopped, before its contact times out.
     private static boolean isDown(int nodeId, ClusterStatus survey, ClusterImage image) {
         return !survey.nodes().containsKey(nodeId)
                 && image.brokers().broker(nodeId).filter(BrokerState::isFenced).isPresent();
@@ -70,7 +72,7 @@ public record QuorumHealth(
                 .anyMatch(voter -> voter.nodeId() == nodeId && !unavailable.contains(voter));
     }
 
-    /// Describes the margin in one sentence.
+    /// Describes in one sentence how many more voters can fail.
     String marginText() {
         return "%d of %d voters are available, so %s."
                 .formatted(

@@ -6,10 +6,11 @@ import dev.weir.metadata.record.PartitionState;
 
 import java.util.List;
 
-/// Whether a node may be stopped now, as somebody asks who restarts them one by one.
+/// Indicates whether a node can be stopped safely during a rolling restart.
 ///
-/// @param safeToStop whether nothing would stand still without it
-/// @param reason what would, or what is to be known all the same; empty: nothing
+/// @param safeToStop whether the metadata quorum and all replicated partitions would stay available
+///   without the node
+/// @param reason why it is not safe, or a caveat if it is; empty if there is none
 public record StopAdvice(boolean safeToStop, String reason) {
 
     /// Evaluates one node. Nodes that did not respond are not counted on to take over, and no node
@@ -18,7 +19,7 @@ public record StopAdvice(boolean safeToStop, String reason) {
         var quorum = QuorumHealth.of(facts.clusterStatus(), facts.image()).orElse(null);
         if (quorum == null || facts.image().offset() < quorum.metadataOffset()) {
             return new StopAdvice(
-                    false, "node " + facts.nodeId() + " cannot tell the state of the cluster");
+                    false, "node " + facts.nodeId() + " cannot determine the state of the cluster");
         }
         if (quorum.isAvailableVoter(nodeId)
                 && quorum.voters().size() > 1
@@ -32,7 +33,7 @@ public record StopAdvice(boolean safeToStop, String reason) {
                             + " in contact");
         }
         if (facts.isFenced(nodeId)) {
-            return new StopAdvice(true, "it does not serve");
+            return new StopAdvice(true, "it is already fenced");
         }
         int soleReplicas = 0;
         for (var topic : facts.image().topics().all()) {
@@ -59,7 +60,7 @@ public record StopAdvice(boolean safeToStop, String reason) {
                                     + i
                                     + " needs it"
                                     + describeCondition(nodeId, state, facts)
-                                    + ": writes want "
+                                    + ": writes require "
                                     + needed
                                     + " of its "
                                     + state.replicas().size()
@@ -73,7 +74,7 @@ public record StopAdvice(boolean safeToStop, String reason) {
                         ? ""
                         : FindingText.partitions(soleReplicas)
                                 + (soleReplicas == 1 ? " has its" : " have their")
-                                + " only copy there");
+                                + " only replica on this node");
     }
 
     private static String describeCondition(int nodeId, PartitionState state, ClusterFacts facts) {
@@ -89,7 +90,7 @@ public record StopAdvice(boolean safeToStop, String reason) {
                 ? " while "
                         + FindingText.nodes(missing)
                         + (missing.size() == 1 ? " is" : " are")
-                        + " away"
+                        + " fenced"
                 : " until "
                         + FindingText.nodes(live)
                         + (live.size() == 1 ? " has" : " have")

@@ -17,15 +17,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/// What is wrong with partitions, all of a kind in one finding: there may be thousands.
+/// Checks cluster health for partitions that are offline, below `min.insync.replicas` or
+/// under-replicated. Each category is reported as one finding, because it may contain thousands of
+/// partitions.
 ///
-/// @param leaderless partitions that nobody leads
-/// @param underMinIsr those that are led and take no writes with acks=all
-/// @param withSingleIsr those of several replicas of which one is in sync
+/// @param leaderless the number of partitions without a leader
+/// @param underMinIsr the number of partitions that have a leader but reject writes with acks=all
+/// @param withSingleIsr the number of replicated partitions with only one in-sync replica
 record UnhealthyPartitionFindings(
         int leaderless, int underMinIsr, int withSingleIsr, List<ClusterFinding> findings) {
 
-    /// Partitions of a kind.
+    /// The partitions that have the same problem.
     private static final class Category {
 
         private final List<String> names = new ArrayList<>();
@@ -40,14 +42,14 @@ record UnhealthyPartitionFindings(
             sinceMs = Math.min(sinceMs, since);
         }
 
-        /// `orders-0 has`, `12 partitions have`.
+        /// Returns the subject and verb of a title, such as `orders-0 has` or `12 partitions have`.
         String subject(String singular, String plural) {
             return names.size() == 1
                     ? names.getFirst() + " " + singular
                     : FindingText.partitions(names.size()) + " " + plural;
         }
 
-        /// `, orders-0 and orders-3 among them`.
+        /// Returns a suffix with examples, such as `, orders-0 and orders-3 among them`.
         String examples() {
             return names.size() == 1
                     ? ""
@@ -56,13 +58,13 @@ record UnhealthyPartitionFindings(
                             + (names.size() == 2 ? "" : " among them");
         }
 
-        /// The first of them; there has to be one.
+        /// Returns the first partition. The category must not be empty.
         Example example() {
             return Objects.requireNonNull(example);
         }
     }
 
-    /// The partition by which a kind is explained.
+    /// The partition that is used to explain its whole category.
     private record Example(TopicImage topic, int partition, PartitionState state) {
 
         String explainCommand() {
@@ -117,7 +119,7 @@ record UnhealthyPartitionFindings(
                                 example.partition(),
                                 facts.configs(),
                                 hasController,
-                                new LeaderReport.Unavailable("there is none")));
+                                new LeaderReport.Unavailable("the partition has no leader")));
         return ClusterFinding.broken(
                         HealthCode.PARTITIONS_OFFLINE,
                         Subject.topic(example.topic().name()),
@@ -136,10 +138,10 @@ record UnhealthyPartitionFindings(
         return ClusterFinding.broken(
                         HealthCode.PARTITIONS_UNDER_MIN_ISR,
                         Subject.topic(example.topic().name()),
-                        category.subject("takes", "take")
-                                + " no writes with acks=all"
+                        category.subject("rejects", "reject")
+                                + " writes with acks=all"
                                 + category.examples(),
-                        "%d of %d replicas %s in sync, min.insync.replicas asks for %d. %s is enough."
+                        "%d of %d replicas %s in sync, but min.insync.replicas requires %d. %s must rejoin the ISR."
                                 .formatted(
                                         inSync,
                                         example.state().replicas().size(),
@@ -170,7 +172,7 @@ record UnhealthyPartitionFindings(
                                 + example.state().replicas().size()
                                 + " replicas in sync"
                         : FindingText.partitions(category.names.size())
-                                + " lack a replica in sync"
+                                + " are under-replicated"
                                 + category.examples();
         return ClusterFinding.degraded(
                         HealthCode.PARTITIONS_UNDER_REPLICATED,
@@ -178,7 +180,9 @@ record UnhealthyPartitionFindings(
                         title,
                         FindingText.sentence(
                                 FindingText.nodes(lagging)
-                                        + (lagging.size() == 1 ? " catches up" : " catch up")))
+                                        + (lagging.size() == 1
+                                                ? " is catching up"
+                                                : " are catching up")))
                 .selfHealing()
                 .withCommand(example.explainCommand())
                 .withSinceMs(category.sinceMs);

@@ -17,24 +17,25 @@ import java.util.OptionalLong;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/// One process of a broker, from its start to its end, as the controller sees it.
+/// The state machine for one broker process's membership in the cluster: it registers with the
+/// controller, sends heartbeats and reports, and performs a controlled shutdown.
 ///
 /// ```
-///  Started ─▶ Asking ─▶ Registering ─▶ Registered ─▶ Joined
-///               ▲   stale, │             (follows,     (stream open,
-///               └─unknown──┘              silent)       fenced or live)
+///  NEW ─▶ QUERYING_REGISTRATION ─▶ REGISTERING ─▶ REGISTERED ─────▶ JOINED
+///                  ▲                    │         (applies images,  (sends heartbeats,
+///                  └─ stale or unknown ─┘          no heartbeats)    fenced or live)
 /// ```
 ///
-/// A process registers once. It names the registration that it replaces, which it asked the active
-/// controller for, so that a registration that was held up cannot replace a newer one (KIP-903). It
-/// acts on no image older than its registration, and opens its stream only once its replicas are
-/// what such an image says. Fenced or not is the controller's decision; the stream and its
-/// heartbeats are all that a broker can do about it.
+/// A process registers once. It first asks the active controller for the node's current
+/// registration and names it as the one to replace, so that a delayed registration cannot replace a
+/// newer one (KIP-903). It ignores images older than its registration, and opens its heartbeat
+/// stream only after its replicas have applied a newer one. The controller alone decides on
+/// fencing; the broker can only keep sending heartbeats.
 ///
-/// **Ownership:** not thread-safe; one shell, or the simulator, drives it.
+/// Not thread-safe: driven by one manager or by the simulator.
 public final class BrokerLifecycle {
 
-    /// Where the process is.
+    /// The progress of the registration.
     private enum Phase {
         NEW,
         QUERYING_REGISTRATION,
@@ -61,17 +62,17 @@ public final class BrokerLifecycle {
     private boolean isStreaming;
     private boolean isLive;
 
-    /// When to ask again; [Long#MAX_VALUE] while an answer is awaited.
+    /// When to retry the registration; [Long#MAX_VALUE] while a response is pending.
     private long retryAtMs = Long.MAX_VALUE;
 
     private long waitingSinceMs;
     private long nextNoticeMs;
-    private String waitingFor = "the controller has not answered yet";
+    private String waitingFor = "the controller has not responded yet";
     private long nextHeartbeatMs;
     private long nextFailureReportMs;
 
-    /// @param settings times and limits
-    /// @param template the registration; the number that it replaces is filled in here
+    /// @param template the registration to send; the number of the registration that it replaces is
+    ///   filled in later
     public BrokerLifecycle(LifecycleSettings settings, ControllerCommand.RegisterBroker template) {
         this.settings = settings;
         this.template = template;
@@ -87,10 +88,10 @@ public final class BrokerLifecycle {
                         template.nodeId(), template.incarnation(), settings);
     }
 
-    /// Reacts to one event.
+    /// Handles one event.
     ///
-    /// @param nowMs monotonic time in milliseconds; never falls
-    /// @return what to do, in order
+    /// @param nowMs monotonic time in milliseconds; never decreases
+    /// @return the effects to execute, in order
     public List<LifecycleEffect> handle(LifecycleEvent event, long nowMs) {
         var effects = new ArrayList<LifecycleEffect>();
         switch (event) {
@@ -130,13 +131,13 @@ public final class BrokerLifecycle {
         return effects;
     }
 
-    /// Whether the cluster counts on this broker, as far as its own image shows.
+    /// Returns whether this broker is unfenced according to its own metadata image.
     public boolean isLive() {
         return isLive;
     }
 
-    /// Until when no [LifecycleEvent.Tick] is needed unless another event comes before: the next
-    /// heartbeat is all that time brings. Empty while something else is waited for.
+    /// Returns the time of the next heartbeat if no [LifecycleEvent.Tick] is needed before it,
+    /// unless another event arrives. Returns empty while anything else is pending.
     ///
     /// @return monotonic time in milliseconds
     public OptionalLong idleUntilMs() {
@@ -157,7 +158,7 @@ public final class BrokerLifecycle {
         queryRegistration(nowMs, effects);
     }
 
-    /// Notices count from the start of the process, or from when it was last fenced.
+    /// Restarts the timer for "not ready" notices, at startup and whenever the broker is fenced.
     private void beginWaiting(long nowMs) {
         waitingSinceMs = nowMs;
         nextNoticeMs = nowMs + settings.noticeIntervalMs() / 5;
@@ -217,7 +218,7 @@ public final class BrokerLifecycle {
         }
     }
 
-    /// Whether asking again would bring nothing new.
+    /// Returns whether the outcome is final, so that a retry would change nothing.
     private static boolean isDecided(CommandOutcome outcome) {
         return switch (outcome) {
             case CommandOutcome.Committed _ -> true;
@@ -249,8 +250,9 @@ public final class BrokerLifecycle {
         }
     }
 
-    /// A file system that went read-only could not record its failure. Until the machine restarts,
-    /// its page cache may hold pages that never reached the disk.
+    /// Marks the directories that the controller has recorded as failed. A file system that went
+    /// read-only could not record its own failure, and until the machine restarts, its page cache
+    /// may hold pages that never reached the disk.
     private void markUnproven(List<UUID> failed, List<LifecycleEffect> effects) {
         for (var directory : failed) {
             if (template.isSameBoot()
@@ -272,7 +274,7 @@ public final class BrokerLifecycle {
             case CommandOutcome.Committed(CommandResult.Registered _, var offset) -> {
                 phase = Phase.REGISTERED;
                 registrationOffset = offset;
-                waitingFor = "its replicas have to follow metadata offset " + offset;
+                waitingFor = "waiting for its replicas to apply metadata offset " + offset;
                 effects.add(new StartApplyingMetadata(offset));
             }
             case CommandOutcome.Rejected(var rejection, _)
@@ -285,7 +287,7 @@ public final class BrokerLifecycle {
                             && rejection.code() != CommandRejection.Code.BUSY -> {
                 phase = Phase.FAILED;
                 effects.add(
-                        new Terminate("the controller refused this node: " + rejection.message()));
+                        new Terminate("the controller rejected this node: " + rejection.message()));
             }
             case CommandOutcome.Committed _,
                     CommandOutcome.Rejected _,
@@ -308,9 +310,9 @@ public final class BrokerLifecycle {
                 phase = Phase.FAILED;
                 effects.add(
                         new Terminate(
-                                "the data directory had an I/O error in an earlier run, and the"
-                                        + " disk has kept no mark of it: check the disk, restart"
-                                        + " the machine, and start this node again"));
+                                "the data directory had an I/O error in an earlier run that is not"
+                                    + " recorded on the disk: check the disk, restart the machine,"
+                                    + " and start this node again"));
                 return;
             }
             if (phase == Phase.REGISTERED) {
@@ -339,8 +341,9 @@ public final class BrokerLifecycle {
         shutdown.onImageApplied(image, effects);
     }
 
-    /// Whether the controller did not restore a directory with the registration: this process does
-    /// not know of the failure, and would take for durable what may be in memory only.
+    /// Returns whether the controller still lists a directory as failed after the registration.
+    /// This process does not know of that failure, and would treat data as durable that may be only
+    /// in the page cache.
     private boolean hasPreviouslyFailedDirectory(BrokerState self) {
         return template.directories().stream()
                 .filter(directory -> !template.offlineDirectories().contains(directory))
@@ -349,7 +352,7 @@ public final class BrokerLifecycle {
 
     private void join(long nowMs, List<LifecycleEffect> effects) {
         phase = Phase.JOINED;
-        waitingFor = "the controller has to take this node in";
+        waitingFor = "waiting for the controller to unfence this node";
         isStreaming = true;
         effects.add(new LifecycleEffect.OpenSession());
         sendHeartbeat(nowMs, effects);
@@ -362,7 +365,8 @@ public final class BrokerLifecycle {
 
     private void tick(long nowMs, List<LifecycleEffect> effects) {
         for (var purpose : calls.removeExpired(nowMs)) {
-            onResponse(purpose, new CommandOutcome.Unknown("no answer in time"), nowMs, effects);
+            onResponse(
+                    purpose, new CommandOutcome.Unknown("the request timed out"), nowMs, effects);
         }
         if (isStreaming && nowMs >= nextHeartbeatMs) {
             sendHeartbeat(nowMs, effects);
@@ -377,7 +381,7 @@ public final class BrokerLifecycle {
         }
     }
 
-    /// What is repeated until it is heard.
+    /// Sends the reports that are due. Each is retried until the controller has received it.
     private void sendDueReports(long nowMs, List<LifecycleEffect> effects) {
         if (!isStreaming || phase == Phase.FAILED) {
             return;
@@ -413,11 +417,12 @@ public final class BrokerLifecycle {
 
     private static String describe(CommandOutcome outcome) {
         return switch (outcome) {
-            case CommandOutcome.Committed(var result, _) -> "unexpected answer " + result;
+            case CommandOutcome.Committed(var result, _) ->
+                    "unexpected response from the controller: " + result;
             case CommandOutcome.Rejected(var rejection, _) -> rejection.message();
             case CommandOutcome.NotController _ -> "no active controller is known yet";
             case CommandOutcome.Unknown(var reason) ->
-                    "the controller's decision is not known: " + reason;
+                    "the outcome of the request to the controller is unknown: " + reason;
         };
     }
 }

@@ -10,9 +10,11 @@ import dev.weir.metadata.image.ClusterImage;
 import java.util.List;
 import java.util.UUID;
 
-/// A stop that the controller is told of first, so that leaders move while the old ones still
-/// answer. Asked again until nothing is left that could move, within a given time; a cluster that
-/// has no controller any more is not waited for as long.
+/// Performs the broker's side of a controlled shutdown: asks the controller to move leaderships
+/// away while this broker is still serving.
+///
+/// The request is repeated until no movable leadership remains or the timeout expires. If no
+/// controller responds, a shorter timeout applies.
 final class ControlledShutdownRequester {
 
     private static final long NEVER = Long.MAX_VALUE;
@@ -24,7 +26,7 @@ final class ControlledShutdownRequester {
     private boolean isDone;
     private long deadlineMs;
 
-    /// When the stop goes on although no controller has answered.
+    /// The time at which the shutdown proceeds if no controller has responded.
     private long responseDeadlineMs;
 
     private long nextRequestMs = NEVER;
@@ -41,7 +43,7 @@ final class ControlledShutdownRequester {
         return isStarted;
     }
 
-    /// @param hasJoined whether the cluster may count on this broker at all
+    /// @param hasJoined whether the broker has joined the cluster; if not, there is nothing to move
     void start(boolean hasJoined, long timeoutMs, long nowMs, List<LifecycleEffect> effects) {
         if (isStarted) {
             return;
@@ -55,7 +57,7 @@ final class ControlledShutdownRequester {
         }
     }
 
-    /// Asks when it is time to, and gives up when that is.
+    /// Sends the next request if it is due, or finishes if a deadline has passed.
     void tick(PendingControllerCalls calls, long nowMs, List<LifecycleEffect> effects) {
         if (!isStarted || isDone) {
             return;
@@ -70,7 +72,7 @@ final class ControlledShutdownRequester {
         }
     }
 
-    /// The controller answered.
+    /// Handles the controller's response to a shutdown request.
     void onResponse(
             CommandOutcome outcome,
             ClusterImage appliedImage,
@@ -94,7 +96,7 @@ final class ControlledShutdownRequester {
             }
             case CommandOutcome.Rejected(var rejection, _)
                     when rejection.code() != CommandRejection.Code.BUSY ->
-                    // Another process has the name, or the name is gone: nothing is left to move.
+                    // The registration was replaced or removed, so there is nothing left to move.
                     finish(effects);
             case CommandOutcome.Committed _,
                     CommandOutcome.Rejected _,
@@ -104,15 +106,15 @@ final class ControlledShutdownRequester {
         }
     }
 
-    /// The own replicas have to know that they no longer lead before the stop goes on.
+    /// Finishes once the local replicas have applied the image in which they are no longer leaders.
     void onImageApplied(ClusterImage image, List<LifecycleEffect> effects) {
         if (!isDone && image.offset() >= movedOffset) {
             finish(effects);
         }
     }
 
-    /// Whether a partition that this broker leads has a replica on a live node that stays: it may
-    /// still catch up and take over.
+    /// Returns whether a partition that this broker leads has a replica on a live node that is not
+    /// shutting down. That replica may still catch up and take over.
     private boolean othersCouldLead(ClusterImage image) {
         return image.topics().all().stream()
                 .flatMap(topic -> topic.partitions().stream())

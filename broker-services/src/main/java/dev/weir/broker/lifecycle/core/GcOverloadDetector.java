@@ -5,8 +5,8 @@ import dev.weir.metadata.controller.core.GcPressure;
 
 import java.util.ArrayDeque;
 
-/// Decides from the share of wall time spent in garbage collection pauses whether a node is stuck.
-/// Such a node still sends heartbeats between collections, so no timeout detects it.
+/// Detects that a node is overloaded by garbage collection, from the share of wall-clock time spent
+/// in pauses. Such a node still sends heartbeats between collections, so no timeout detects it.
 ///
 /// The node is overloaded once pauses take [#OVERLOADED_PERCENT] of the last [#WINDOW_MS]. It
 /// recovers when the share has stayed below [#ELEVATED_PERCENT] for the recovery time. Giving up

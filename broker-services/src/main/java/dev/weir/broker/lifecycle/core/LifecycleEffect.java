@@ -8,55 +8,60 @@ import dev.weir.replica.core.AlterIsrOutcome;
 import java.util.SortedSet;
 import java.util.UUID;
 
-/// What a broker's life wants done.
+/// An action that the [BrokerLifecycle] state machine asks its caller to perform, such as calling
+/// the controller or sending a heartbeat.
 public sealed interface LifecycleEffect {
 
     /// Durably records that a directory had an I/O error in an earlier run, so that its logs are
     /// recovered accordingly. If this fails, the following effects must not be carried out.
     record MarkUnproven(UUID directoryId) implements LifecycleEffect {}
 
-    /// Ask the active controller, wherever it is; [LifecycleEvent.CallCompleted] is due.
+    /// Sends a command to the active controller. The caller reports the outcome with
+    /// [LifecycleEvent.CallCompleted].
     ///
-    /// @param timeoutMs how long it may take
+    /// @param timeoutMs the timeout of the call
     record CallController(long callId, ControllerCommand command, long timeoutMs)
             implements LifecycleEffect {}
 
-    /// The registration counts: from now on follow images at least this new, and no older one.
-    /// Whatever the registration reported about the last stop is confirmed.
+    /// Starts applying metadata images at or after the offset of the registration, which is now
+    /// committed. This also confirms what the registration reported about the previous shutdown.
     record StartApplyingMetadata(long registrationOffset) implements LifecycleEffect {}
 
-    /// Open the heartbeat stream: the replicas are what the registration's image says. Once.
+    /// Opens the heartbeat stream, now that the replicas have applied the registration's image.
+    /// Emitted once.
     record OpenSession() implements LifecycleEffect {}
 
-    /// Tell the controller that the process lives.
+    /// Sends a heartbeat to the controller.
     record SendHeartbeat() implements LifecycleEffect {}
 
-    /// Read where the logs of these replicas end; [LifecycleEvent.LogEndsRead] is due.
+    /// Reads the log end offsets of these replicas. The caller reports them with
+    /// [LifecycleEvent.LogEndsRead].
     record ReadLogEnds(SortedSet<TopicIdPartition> partitions) implements LifecycleEffect {}
 
-    /// Tell a leader what became of its proposal.
+    /// Reports the outcome of an ISR change proposal to the partition's leader.
     record CompleteIsrProposal(
             TopicIdPartition partition, long proposalNumber, AlterIsrOutcome outcome)
             implements LifecycleEffect {}
 
-    /// The cluster counts on this broker, or no longer does.
+    /// Reports that the broker was unfenced (live) or fenced.
     record LivenessChanged(boolean isLive) implements LifecycleEffect {}
 
-    /// The start does not get on, and why. For an operator, now and then.
+    /// Logs why the broker is not ready yet. Emitted periodically.
     record LogWaiting(String reason, long sinceMs) implements LifecycleEffect {}
 
-    /// Leaders are elsewhere, as far as they can be: the stop may go on. Once.
+    /// Lets the shutdown proceed, because leaderships have moved as far as possible. Emitted once.
     ///
-    /// @param remainingLeaderships partitions that nobody else can lead
+    /// @param remainingLeaderships the number of partitions that no other node could take over
     record LeadersMoved(int remainingLeaderships) implements LifecycleEffect {}
 
-    /// The process can be no broker of the cluster, now or any longer: it has to end. Once.
+    /// Ends the process, which cannot be or remain a broker of the cluster. Emitted once.
     ///
-    /// @param reason one line, cause and cure
+    /// @param reason the cause and the remedy, on one line
     record Terminate(String reason) implements LifecycleEffect {}
 
-    /// A running process has this node's id. This process must exit, and its data directory must
-    /// not be started again until an operator has decided which of the two is the node. Once.
+    /// Reports that a running process has this node's id. This process must exit, and its data
+    /// directory must not be started again until an operator has decided which of the two is the
+    /// node. Emitted once.
     ///
     /// @param reason the controller's description of the conflict
     record RejectedAsDuplicate(String reason) implements LifecycleEffect {}

@@ -11,46 +11,50 @@ import dev.weir.replica.core.ReplicaEffect;
 import java.util.SortedMap;
 import java.util.UUID;
 
-/// What a broker's life reacts to.
+/// An input to the [BrokerLifecycle] state machine, such as a controller response, a new metadata
+/// image or a timer tick.
 public sealed interface LifecycleEvent {
 
-    /// The process is up, its directory open. Once, before any other event.
+    /// The process has started and opened its data directory. Sent once, before any other event.
     record Started() implements LifecycleEvent {}
 
-    /// A [LifecycleEffect.CallController] ended. May be late, or never come.
+    /// A [LifecycleEffect.CallController] call has completed. This event may be late or never
+    /// arrive.
     record CallCompleted(long callId, CommandOutcome outcome) implements LifecycleEvent {}
 
-    /// The replicas are what this image says. Images come in order; some are left out.
+    /// An image has been applied to the replicas. Images arrive in order, but some may be skipped.
     record ImageApplied(ClusterImage image) implements LifecycleEvent {}
 
-    /// What [LifecycleEffect.ReadLogEnds] asked for; replicas that cannot be read are missing.
+    /// The result of [LifecycleEffect.ReadLogEnds]. Replicas that cannot be read are omitted.
     record LogEndsRead(SortedMap<TopicIdPartition, LogEnd> ends) implements LifecycleEvent {}
 
-    /// A leader wants another ISR. [LifecycleEffect.CompleteIsrProposal] is due.
+    /// A leader proposes an ISR change. The outcome is reported with
+    /// [LifecycleEffect.CompleteIsrProposal].
     record IsrProposed(TopicIdPartition partition, ReplicaEffect.ProposeIsr proposal)
             implements LifecycleEvent {}
 
-    /// A leader proves durability after a change to `fsync`. The image answers.
+    /// A leader confirms that its records are durable after a change to `fsync`. The result appears
+    /// in a later image.
     record FsyncCovered(TopicIdPartition partition, ReplicaEffect.ConfirmFsync confirmation)
             implements LifecycleEvent {}
 
-    /// A follower keeps committed records that the leader of an epoch lacks. The image answers.
+    /// A follower has committed records that the leader of `leaderEpoch` lacks. The result appears
+    /// in a later image.
     record LeaderLacksRecords(TopicIdPartition partition, int leaderEpoch)
             implements LifecycleEvent {}
 
-    /// The replicas with which something is wrong though the directory works, all of them. When
-    /// they change.
+    /// The complete set of faulty replicas in working directories. Sent whenever it changes.
     record FaultyReplicas(SortedMap<TopicIdPartition, ReplicaFault> faults)
             implements LifecycleEvent {}
 
     /// A data directory failed.
     record DirectoryFailed(UUID directoryId) implements LifecycleEvent {}
 
-    /// The process is about to end. [LifecycleEffect.LeadersMoved] is due.
+    /// A controlled shutdown was requested. It ends with [LifecycleEffect.LeadersMoved].
     ///
-    /// @param timeoutMs how long leaders may take to move
+    /// @param timeoutMs how long to wait for leaderships to move
     record ShutdownRequested(long timeoutMs) implements LifecycleEvent {}
 
-    /// Time passed; a few times a heartbeat.
+    /// A timer tick that drives heartbeats, retries and timeouts.
     record Tick() implements LifecycleEvent {}
 }

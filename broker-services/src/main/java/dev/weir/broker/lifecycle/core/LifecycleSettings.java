@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.lifecycle.core;
 
-/// Times and limits of a broker's dealings with the controller; times in milliseconds.
+/// The intervals, timeouts and limits of a broker's requests to the controller. Times are in
+/// milliseconds.
 ///
-/// @param heartbeatIntervalMs between two heartbeats
-/// @param callTimeoutMs how long the controller may take for one answer
-/// @param retryBackoffMs pause after an answer that decided nothing
-/// @param reportIntervalMs after which a report is made again that the image does not show yet
-/// @param noticeIntervalMs between two notices of what a start waits for
-/// @param shutdownResponseTimeoutMs how long an announced stop waits for a controller that does not
-///   answer
-/// @param maxInFlightRequests requests of partitions on their way at a time
+/// @param heartbeatIntervalMs the interval between heartbeats
+/// @param callTimeoutMs the timeout of one request
+/// @param retryBackoffMs the delay before retrying after an inconclusive response
+/// @param reportIntervalMs the delay before repeating a report that the metadata image does not
+///   reflect yet
+/// @param noticeIntervalMs the interval between log messages about what the startup is waiting for
+/// @param shutdownResponseTimeoutMs how long a controlled shutdown waits for an unresponsive
+///   controller
+/// @param maxInFlightRequests the maximum number of partition requests in flight
 public record LifecycleSettings(
         long heartbeatIntervalMs,
         long callTimeoutMs,
@@ -20,11 +22,11 @@ public record LifecycleSettings(
         long shutdownResponseTimeoutMs,
         int maxInFlightRequests) {
 
-    /// What a node runs with unless told otherwise.
+    /// The default settings.
     public static final LifecycleSettings DEFAULT =
             new LifecycleSettings(650, 5_000, 50, 3_000, 10_000, 2_000, 256);
 
-    /// @return this, with another interval between heartbeats
+    /// Returns a copy with another heartbeat interval.
     public LifecycleSettings withHeartbeatIntervalMs(long newIntervalMs) {
         return new LifecycleSettings(
                 newIntervalMs,

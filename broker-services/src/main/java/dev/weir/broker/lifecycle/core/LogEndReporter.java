@@ -10,11 +10,14 @@ import org.jspecify.annotations.Nullable;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/// Partitions whose ISR or ELR this broker left by an unclean restart: the controller may have to
-/// choose the longest of such logs, and asks for their ends by marking them (`recovering`).
+/// Decides when to report this broker's log end offsets to the controller after an unclean restart.
 ///
-/// The report is made again when another controller took over, which forgot it, when there are
-/// more, and every now and then while any is left.
+/// The restart removes the broker from each partition's ISR or ELR. The controller may then have to
+/// elect the replica with the longest log, so it requests the log ends by listing the broker in the
+/// partition's `recovering` set.
+///
+/// The report is repeated after a controller failover, which loses it, when more partitions are
+/// marked, and periodically while any remain.
 final class LogEndReporter {
 
     private final int nodeId;
@@ -28,7 +31,7 @@ final class LogEndReporter {
         this.nodeId = nodeId;
     }
 
-    /// Takes note of a followed image.
+    /// Updates the set of partitions to report from a newly applied image.
     void onImageApplied(ClusterImage image) {
         boolean grew = false;
         for (var topic : image.topics().all()) {
@@ -43,7 +46,8 @@ final class LogEndReporter {
         lastImage = image;
     }
 
-    /// Images share what did not change, so identity says enough, and at once.
+    /// Returns whether partitions were added. Images share unchanged topics, so a cheap identity
+    /// comparison suffices.
     @SuppressWarnings("ReferenceEquality")
     private boolean updateTopic(TopicImage topic, @Nullable TopicImage before) {
         if (topic == before) {
@@ -61,12 +65,12 @@ final class LogEndReporter {
         return grew;
     }
 
-    /// Whether there is nothing to report now or later.
+    /// Returns whether no report is pending or in flight.
     boolean isIdle() {
         return partitions.isEmpty() && !isReporting;
     }
 
-    /// @return the replicas whose ends are to be read and reported now; empty if none
+    /// Returns the partitions whose log ends must be read and reported now, or an empty set.
     SortedSet<TopicIdPartition> pollDuePartitions(long nowMs) {
         if (isReporting || partitions.isEmpty() || nowMs < nextReportMs) {
             return new TreeSet<>();
@@ -75,9 +79,9 @@ final class LogEndReporter {
         return new TreeSet<>(partitions);
     }
 
-    /// A report was answered, or there was nothing to report.
+    /// Records that a report has completed or that there was nothing to report.
     ///
-    /// @param nextMs when to make it again
+    /// @param nextMs the earliest time of the next report
     void onReported(long nextMs) {
         isReporting = false;
         nextReportMs = nextMs;

@@ -15,11 +15,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.UUID;
 
-/// What this broker's replicas ask of the controller, a bounded number at a time. A replica repeats
-/// what got no answer, with the same content, so nothing is repeated here.
+/// Queues the requests that this broker's replicas send to the controller, such as ISR changes, and
+/// limits how many are in flight. It never retries, because a replica resends an identical request
+/// if it gets no response.
 ///
-/// **Bound:** [LifecycleSettings#maxInFlightRequests] on their way; of those that wait, one of each
-/// kind a partition, the newest.
+/// At most [LifecycleSettings#maxInFlightRequests] requests are in flight. Only the newest waiting
+/// request of each kind is kept for each partition.
 final class PartitionRequestQueue {
 
     private final int nodeId;
@@ -50,13 +51,13 @@ final class PartitionRequestQueue {
         incompleteLeaderReports.put(report.partition(), report);
     }
 
-    /// One of those on their way ended.
+    /// Frees the slot of a completed request.
     void onRequestCompleted() {
         inFlight--;
     }
 
-    /// Sends what there is room for, the oldest first. Proposals go before confirmations: produces
-    /// may wait for them.
+    /// Sends waiting requests up to the in-flight limit, oldest first. ISR proposals go before
+    /// fsync confirmations, because produce requests may be waiting for them.
     void dispatch(PendingControllerCalls calls, long nowMs, List<LifecycleEffect> effects) {
         while (inFlight < maxInFlight && !proposals.isEmpty()) {
             var proposal = proposals.pollFirstEntry().getValue();
@@ -104,7 +105,7 @@ final class PartitionRequestQueue {
                 confirmation.covered());
     }
 
-    /// What a leader is told of its proposal.
+    /// Converts the controller's response to an ISR proposal into the result for the leader.
     static LifecycleEffect toProposalResult(IsrProposed proposed, CommandOutcome outcome) {
         var proposal = proposed.proposal();
         return new LifecycleEffect.CompleteIsrProposal(

@@ -10,40 +10,40 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// Questions to the controller that wait for an answer. One that stays away counts as unknown a
-/// little after its time is over, so nothing waits for ever.
+/// Tracks a broker's in-flight requests to the controller. A request without a response expires
+/// shortly after its timeout and is treated as having an unknown outcome, so nothing waits forever.
 ///
-/// **Bound:** by those who ask.
+/// The callers bound the number of requests.
 final class PendingControllerCalls {
 
-    /// For the way of an answer that was given in time.
+    /// The extra time allowed for delivering a response that was sent just before the timeout.
     private static final long GRACE_MS = 1_000;
 
-    /// What a question was for.
+    /// The purpose of a request, which determines how its response is handled.
     sealed interface Purpose {
 
-        /// The number that the registration names.
+        /// A query for the number of the registration to replace.
         record RegistrationQuery() implements Purpose {}
 
-        /// The registration itself.
+        /// The broker's registration.
         record Registration() implements Purpose {}
 
-        /// The ends of recovering logs.
+        /// A report of the log ends of recovering replicas.
         record LogEndReport() implements Purpose {}
 
-        /// The replicas that cannot be used.
+        /// A report of faulty replicas.
         record FaultReport() implements Purpose {}
 
-        /// A failed directory.
+        /// A report of a failed directory.
         record DirectoryFailure(UUID directoryId) implements Purpose {}
 
-        /// A leader's proposal.
+        /// A leader's ISR change proposal.
         record IsrProposal(IsrProposed proposal) implements Purpose {}
 
-        /// What a replica reports, and the image answers.
+        /// A replica's report, whose result appears in a later metadata image.
         record PartitionReport() implements Purpose {}
 
-        /// The announced stop.
+        /// A controlled shutdown request.
         record Shutdown() implements Purpose {}
     }
 
@@ -57,13 +57,13 @@ final class PendingControllerCalls {
         this.timeoutMs = timeoutMs;
     }
 
-    /// @return the call to make
+    /// Starts tracking a request and returns the effect that sends it.
     LifecycleEffect register(ControllerCommand command, Purpose purpose, long nowMs) {
         pending.put(++lastId, new PendingCall(nowMs + timeoutMs + GRACE_MS, purpose));
         return new LifecycleEffect.CallController(lastId, command, timeoutMs);
     }
 
-    /// @return what the answered question was for; empty if the answer is late
+    /// Stops tracking a request and returns its purpose, or empty if it has already expired.
     Optional<Purpose> complete(long callId) {
         return Optional.ofNullable(pending.remove(callId)).map(PendingCall::purpose);
     }
@@ -72,7 +72,7 @@ final class PendingControllerCalls {
         return pending.isEmpty();
     }
 
-    /// @return questions that got no answer in time
+    /// Removes the expired requests and returns their purposes.
     List<Purpose> removeExpired(long nowMs) {
         var expired = new ArrayList<Purpose>();
         var calls = pending.values().iterator();

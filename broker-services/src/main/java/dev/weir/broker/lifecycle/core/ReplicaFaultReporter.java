@@ -13,19 +13,19 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// Tells the controller with which replicas of this broker something is wrong: it would count on
-/// them as long as the process lives.
+/// Reports this broker's faulty replicas to the controller, which would otherwise consider them
+/// usable as long as the broker is alive.
 ///
-/// The report is made again when the set changes, until it is taken, and when another controller
-/// took over, which forgot it.
+/// A report is sent when the set changes and is retried until it is accepted. It is sent again
+/// after a controller failover, because the new controller does not have it.
 final class ReplicaFaultReporter {
 
     private final int nodeId;
     private final UUID incarnation;
     private SortedMap<TopicIdPartition, ReplicaFault> faults = new TreeMap<>();
 
-    /// What the current controller was told; `null` where it may have heard a report that was not
-    /// answered, or was made for another controller.
+    /// The faults that the current controller has acknowledged. Null if unknown, because a report
+    /// got no response or was meant for another controller.
     private @Nullable SortedMap<TopicIdPartition, ReplicaFault> acknowledged = new TreeMap<>();
 
     private SortedMap<TopicIdPartition, ReplicaFault> inFlight = new TreeMap<>();
@@ -40,26 +40,27 @@ final class ReplicaFaultReporter {
         this.incarnation = incarnation;
     }
 
-    /// What is wrong now.
+    /// Sets the current faults.
     void setFaults(SortedMap<TopicIdPartition, ReplicaFault> current) {
         faults = current;
     }
 
-    /// Takes note of a followed image.
+    /// Detects a controller failover in a newly applied image.
     void onImageApplied(ClusterImage image) {
         if (image.activation().activationId() != activationId) {
             activationId = image.activation().activationId();
-            // The last reports may have reached it before its activation was followed here.
+            // Earlier reports may have reached the new controller before this node saw its
+            // activation.
             acknowledged = sequence == 0 ? new TreeMap<>() : null;
         }
     }
 
-    /// Whether the controller knows all.
+    /// Returns whether the controller has acknowledged the current faults.
     boolean isUpToDate() {
         return !isReporting && faults.equals(acknowledged);
     }
 
-    /// @return the report that is to be made now; [#onResponse] is due
+    /// Returns the report to send now, if any. The caller must then call [#onResponse].
     Optional<ControllerCommand> pollReport(long nowMs) {
         if (isReporting || nowMs < nextReportMs || faults.equals(acknowledged)) {
             return Optional.empty();
@@ -72,8 +73,8 @@ final class ReplicaFaultReporter {
                         nodeId, incarnation, ++sequence, inFlight));
     }
 
-    /// @param isAccepted whether the controller has taken it
-    /// @param retryAtMs when to make it again, if not
+    /// @param isAccepted whether the controller accepted the report
+    /// @param retryAtMs the earliest time of the next report
     void onResponse(boolean isAccepted, long retryAtMs) {
         isReporting = false;
         nextReportMs = retryAtMs;

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A broker's life as the controller sees it, as a pure function of events and time: registration,
-/// liveness, what it reports, what its leaders ask for, its announced end.
+/// The broker's side of its protocol with the controller, as a deterministic state machine:
+/// registration, heartbeats, fault reports, ISR changes and controlled shutdown.
 ///
-/// [dev.weir.broker.lifecycle.core.BrokerLifecycle] owns all of its state. Sees commands, records
-/// and images of the metadata; no I/O, no clock, no thread.
+/// [dev.weir.broker.lifecycle.core.BrokerLifecycle] owns all state and turns each
+/// [dev.weir.broker.lifecycle.core.LifecycleEvent] into effects. This package uses metadata
+/// commands, records and images, but no I/O, clock or threads.
 @NullMarked
 package dev.weir.broker.lifecycle.core;
 

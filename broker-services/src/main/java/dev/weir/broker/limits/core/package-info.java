@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Limits on the work that client input can cause, evaluated before the work starts. Pure.
+/// Limits the cost of regular expressions from clients.
+/// [dev.weir.broker.limits.core.BoundedPattern] compiles a pattern only after a scan has shown that
+/// its cost is bounded. No I/O.
 @NullMarked
 package dev.weir.broker.limits.core;
 

@@ -5,7 +5,7 @@ import java.util.Arrays;
 
 /// Identifies the kind of a health finding. The names are public and stable: they appear in the
 /// API, in `weir cluster health --output json` and in the `code` label of `weir_cluster_findings`.
-/// `docs/health.md` describes each. They are sent by name, so their order has no meaning.
+/// `docs/guides/health.md` describes each. They are sent by name, so their order has no meaning.
 public enum HealthCode {
     // The metadata quorum.
     NO_CONTROLLER,

@@ -4,8 +4,8 @@ package dev.weir.broker.problem.core;
 /// A condition that a component detected on its own node and that needs an operator. Immutable.
 ///
 /// A `BROKEN` problem makes the cluster unhealthy and holds up `weir cluster health --wait`. A
-/// `DEGRADED` one makes it degraded, and holds up a rolling restart only if `docs/health.md` says
-/// so for its code.
+/// `DEGRADED` one makes it degraded, and holds up a rolling restart only if `docs/guides/health.md`
+/// says so for its code.
 ///
 /// @param message what is wrong, on one line; shown after "Node N: "
 /// @param remedy what the operator should do, in complete sentences on one line

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Codes, severities and descriptions of problems. Values only.
+/// The value types for health problems: [dev.weir.broker.problem.core.NodeProblem], and its code
+/// and severity.
 @NullMarked
 package dev.weir.broker.problem.core;
 

@@ -1,26 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.produce.core;
 
-/// Which route the batches of one sender for one partition take: to the replica of this node, or
-/// forwarded to another one. Batches on one route may be overtaken by those on the other, so a
-/// batch takes the route of those before it.
+/// Decides whether a producer's next batch for one partition goes to the local replica or is
+/// forwarded to another node. Batches on one route could overtake those on the other, so a batch
+/// takes the same route as the in-flight batches before it.
 ///
-/// **Local.** What the replica here does not take comes back and is forwarded after all. So a batch
-/// may go there only while none is forwarded, and while others are there only under the leader
-/// epoch that they named. The shell sees to it that the replica had heard of this epoch: if it
-/// refuses them nevertheless, it refuses this batch too, whatever it has become since.
+/// A batch that the local replica rejects is forwarded instead. A batch may therefore go to the
+/// local replica only while none is being forwarded, and only in the same leader epoch as the other
+/// local batches. The caller ensures that the replica has applied that epoch, so if it rejects the
+/// earlier batches, it rejects this one too, whatever its role has become since.
 ///
-/// **Forwarded.** Batches wait until none is at the replica here: those that come back go first.
+/// Forwarded batches wait until no batch is at the local replica, because rejected local batches
+/// must be sent first.
 public final class BatchRoute {
 
     private int localCount;
     private int localEpoch;
     private int forwardedCount;
 
-    /// A batch could go to the replica here.
+    /// Tries to route a batch to the local replica.
     ///
-    /// @param epoch of the leadership that it would name
-    /// @return whether it may, and is counted
+    /// @param epoch the leader epoch that the append would specify
+    /// @return whether the batch may go there, in which case it is counted
     public boolean tryLocal(int epoch) {
         if (forwardedCount > 0 || (localCount > 0 && localEpoch != epoch)) {
             return false;
@@ -30,30 +31,30 @@ public final class BatchRoute {
         return true;
     }
 
-    /// A batch has left the replica here, or stays there for good.
+    /// Records that a local batch was appended or rejected.
     ///
-    /// @return whether there are forwarded batches that waited for it
+    /// @return whether forwarded batches were waiting and can now be sent
     public boolean onLocalEnded() {
         localCount--;
         return localCount == 0 && forwardedCount > 0;
     }
 
-    /// Whether forwarded batches have to wait.
+    /// Returns whether any batch is at the local replica, so that forwarded batches must wait.
     public boolean isLocal() {
         return localCount > 0;
     }
 
-    /// A batch is forwarded.
+    /// Records that a batch is being forwarded.
     public void onForwardStarted() {
         forwardedCount++;
     }
 
-    /// A forwarded batch is answered.
+    /// Records that a forwarded batch has completed.
     public void onForwardEnded() {
         forwardedCount--;
     }
 
-    /// Whether no batch is on its way.
+    /// Returns whether no batch is in flight on either route.
     public boolean isUnused() {
         return localCount == 0 && forwardedCount == 0;
     }

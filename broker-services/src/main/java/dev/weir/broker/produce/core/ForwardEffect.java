@@ -5,50 +5,52 @@ import dev.weir.broker.routing.core.LeaderRetryPolicy;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.replica.core.ProduceReceipt;
 
-/// What [ForwardingStateMachine] wants done.
+/// An action that the produce forwarding state machine ([ForwardingStateMachine]) asks its caller
+/// to perform: send a batch to a leader, respond to the producer, or set a timer.
 public sealed interface ForwardEffect<P, T> {
 
-    /// Send a batch to the leader of its partition, and say at once how that went: with
+    /// Sends a batch to its partition's leader. The caller must report the result immediately with
     /// [ForwardingStateMachine#onSent], [ForwardingStateMachine#onHeld] or
     /// [ForwardingStateMachine#onUnreachable].
     ///
-    /// @param requestId names this attempt in its answer
+    /// @param requestId matches the response to this attempt
     record Send<P, T>(ForwardedBatch<P, T> batch, long requestId, Leadership.Leader leader)
             implements ForwardEffect<P, T> {}
 
-    /// Answer the sender: the batch is stored. Nothing is done with it any more.
+    /// Tells the producer that the batch is stored. This is the batch's last effect.
     record Stored<P, T>(ForwardedBatch<P, T> batch, ProduceReceipt receipt)
             implements ForwardEffect<P, T> {}
 
-    /// Answer the sender: the batch is refused. Nothing is done with it any more.
+    /// Tells the producer that the batch has failed. This is the batch's last effect.
     record Rejected<P, T>(ForwardedBatch<P, T> batch, Failure failure)
             implements ForwardEffect<P, T> {}
 
-    /// Answer nobody: the sender is gone. Nothing is done with the batch any more.
+    /// Discards the batch without a response, because the producer is gone. This is the batch's
+    /// last effect.
     record Dropped<P, T>(ForwardedBatch<P, T> batch) implements ForwardEffect<P, T> {}
 
-    /// Call [ForwardingStateMachine#onTimer] after its time.
+    /// Calls [ForwardingStateMachine#onTimer] after the timer's delay.
     record ScheduleTimer<P, T>(Timer timer) implements ForwardEffect<P, T> {}
 
-    /// Why a batch is refused.
+    /// The reason why a batch failed.
     enum Failure {
-        /// As its last leader said.
+        /// The leader rejected it.
         LEADER_ERROR,
-        /// It was sent, and nobody says whether it is stored.
+        /// It was sent, and it is unknown whether it was stored.
         UNKNOWN,
-        /// No leader took it in time: as the last one said, if one said something.
+        /// No leader accepted it in time. The last rejection, if any, is reported.
         NO_LEADER,
-        /// Its topic is gone.
+        /// Its topic was deleted.
         DELETED,
-        /// This node stops.
+        /// This node is shutting down.
         STOPPING
     }
 
-    /// When to look again.
+    /// The timers of the state machine.
     enum Timer {
-        /// While a batch waits for a leader.
+        /// Polls the metadata while a batch is waiting for a leader.
         POLL(LeaderRetryPolicy.POLL_INTERVAL_MS),
-        /// While there are batches: for deadlines, and for leaders that went silent.
+        /// Checks for expired deadlines and unresponsive leaders while there are batches.
         WATCH(100);
 
         private final long delayMs;

@@ -9,34 +9,39 @@ import org.jspecify.annotations.Nullable;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The forwarded batches of one sender for one partition, in the order in which they came.
+/// Queues one producer's forwarded batches for one partition and releases them to the leader in
+/// arrival order.
 ///
-/// **Order.** A batch is sent only when every one before it is on its way, and to one leader in one
-/// epoch at a time. When one comes back, nothing is sent until all that are on their way have come
-/// back too; then they go again, from the first. The first batch to a leader goes alone: a leader
-/// that does not know yet that it leads would refuse it and take the one behind it. Each attempt
-/// names the leader's epoch, so what a leader takes between its first answer and its last is all of
-/// one time.
+/// These rules preserve the order:
+///
+/// - A batch is sent only when all earlier batches are in flight, and only to one leader in one
+///   epoch at a time.
+/// - When a batch must be retried, nothing is sent until all in-flight batches have returned. They
+///   are then resent, starting with the first.
+/// - The first batch to a leader is sent alone. A leader that has not applied its leadership yet
+///   could otherwise reject it and accept the next one.
+/// - Each attempt specifies the leader epoch, so all batches that a leader accepts in one sequence
+///   belong to the same epoch.
 final class ForwardQueue<P, T> {
 
     final P partition;
     private final List<ForwardedBatch<P, T>> batches = new ArrayList<>();
 
-    /// Where batches went last.
+    /// The leader that batches were last sent to.
     private Leadership.@Nullable Leader target;
 
-    /// Finds the leader for the first batch; those behind it go to the same one.
+    /// Finds the leader for the first batch. Later batches go to the same leader.
     private final LeaderRetryPolicy retryPolicy;
 
-    /// The shell is sending a batch, and has not said yet how that went.
+    /// Whether the caller is sending a batch and has not reported the result yet.
     boolean isSending;
 
     private int inFlight;
 
-    /// A batch came back: none is sent before all have.
+    /// Whether a batch was requeued, so that nothing is sent until no batch is in flight.
     private boolean isDraining;
 
-    /// The target has taken a batch, so it knows that it leads.
+    /// Whether the target has accepted a batch, which shows that it has applied its leadership.
     private boolean isLeaderConfirmed;
 
     ForwardQueue(P partition, long nowMs) {
@@ -48,7 +53,8 @@ final class ForwardQueue<P, T> {
         return batches.isEmpty();
     }
 
-    /// Whether nothing but the image or time can make it go on.
+    /// Returns whether batches are queued but none is in flight, so that only new metadata or a
+    /// timer can cause progress.
     boolean isWaiting() {
         return inFlight == 0 && !isSending && !batches.isEmpty();
     }
@@ -63,7 +69,7 @@ final class ForwardQueue<P, T> {
         batches.add(index, batch);
     }
 
-    /// What is not answered, in order.
+    /// Returns a copy of the uncompleted batches, in order.
     List<ForwardedBatch<P, T>> batches() {
         return List.copyOf(batches);
     }
@@ -72,21 +78,22 @@ final class ForwardQueue<P, T> {
         return target != null && target.nodeId() == nodeId;
     }
 
-    /// Whether batches went to a leader that has been replaced.
+    /// Returns whether batches were sent to a leader that has since been replaced.
     boolean isTargetReplaced(Leadership leadership) {
         return target != null
                 && leadership instanceof Leadership.Leader leader
                 && leader.epoch() > target.epoch();
     }
 
-    /// Where batches went last, or are to go now.
+    /// Returns the leader that batches were last sent to or will be sent to next, or null if there
+    /// is none yet.
     Leadership.@Nullable Leader target() {
         return target;
     }
 
-    /// The batch to send to the [#target] now; `null`: none yet.
+    /// Returns the batch to send to the [#target] now, or null if none can be sent.
     ///
-    /// @param leadership who leads by the newest image
+    /// @param leadership the partition's leader in the latest metadata image
     @Nullable ForwardedBatch<P, T> next(Leadership leadership, long nowMs) {
         boolean canSend =
                 inFlight == 0 ? resolveLeader(leadership, nowMs) : canPipeline(leadership);
@@ -101,13 +108,13 @@ final class ForwardQueue<P, T> {
         return null;
     }
 
-    /// Whether a batch may be sent behind those that are on their way.
+    /// Returns whether another batch may be sent behind those in flight.
     private boolean canPipeline(Leadership leadership) {
         return isLeaderConfirmed && !isDraining && leadership.equals(target);
     }
 
-    /// Whether there is a leader to which the first batch may be sent. How long a batch waits for
-    /// one is its own affair, so the search never ends.
+    /// Returns whether there is a leader to send the first batch to. Each batch has its own
+    /// deadline, so the retry policy is restarted and never gives up.
     private boolean resolveLeader(Leadership leadership, long nowMs) {
         isDraining = false;
         retryPolicy.restart(nowMs);
@@ -127,21 +134,22 @@ final class ForwardQueue<P, T> {
         inFlight++;
     }
 
-    /// Answered for good.
+    /// Removes a batch that has its final outcome.
     void complete(ForwardedBatch<P, T> batch) {
         clearInFlight(batch);
         batches.remove(batch);
     }
 
-    /// The leader has taken a batch, or refused it as only a leader does.
+    /// Records that the target acted as the leader: it accepted a batch, or rejected it with an
+    /// error that only a leader returns.
     void confirmLeader() {
         isLeaderConfirmed = true;
         retryPolicy.onServed();
     }
 
-    /// A batch comes back, to be sent again.
+    /// Marks a batch to be sent again.
     ///
-    /// @param epoch the newest leader epoch of which the answer tells; -1: none
+    /// @param epoch the latest leader epoch in the response, or -1 if there is none
     void requeue(ForwardedBatch<P, T> batch, int epoch, long nowMs) {
         clearInFlight(batch);
         isDraining = true;
@@ -149,13 +157,13 @@ final class ForwardQueue<P, T> {
         retryPolicy.onRejected(epoch, nowMs);
     }
 
-    /// There is no way to the leader, or not any more.
+    /// Records that the leader is unreachable.
     void onConnectionFailed(long nowMs) {
         retryPolicy.onFailed(nowMs);
     }
 
-    /// Whether an earlier batch of the same producer is unanswered: a gap before this one is then
-    /// that one's absence, and no news.
+    /// Returns whether an earlier batch of the same producer id is still queued. If so, a sequence
+    /// gap before this batch is expected.
     boolean hasEarlierBatchOfProducer(ForwardedBatch<P, T> batch) {
         for (var other : batches) {
             if (other == batch) {

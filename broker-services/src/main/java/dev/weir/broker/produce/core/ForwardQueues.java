@@ -8,18 +8,19 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// The partitions to which one sender forwards. One without batches still knows which leader has
-/// taken the last ones, so it stays for a while; then it is dropped, or a sender that once had many
-/// partitions would keep them all.
+/// Holds one produce session's queues of forwarded batches, one [ForwardQueue] per partition.
+///
+/// An empty queue is kept briefly because it remembers the confirmed leader. It is then dropped, so
+/// that a session does not keep a queue for every partition that it ever used.
 final class ForwardQueues<P, T> {
 
-    /// How long a partition without batches stays.
+    /// How long an empty queue is kept.
     static final long IDLE_TIMEOUT_MS = 1_000;
 
     private final Map<P, ForwardQueue<P, T>> queues = new LinkedHashMap<>();
     private final Map<P, ForwardQueue<P, T>> active = new LinkedHashMap<>();
 
-    /// Since when a partition has no batches, the longest first.
+    /// The time at which each empty queue became empty, oldest first.
     private final Map<P, Long> emptySinceMs = new LinkedHashMap<>();
 
     void add(ForwardedBatch<P, T> batch) {
@@ -32,29 +33,29 @@ final class ForwardQueues<P, T> {
         emptySinceMs.remove(partition);
     }
 
-    /// `null` for a partition that is not here.
+    /// Returns the partition's queue, or null if there is none.
     @Nullable ForwardQueue<P, T> find(P partition) {
         return queues.get(partition);
     }
 
-    /// All, those without batches included.
+    /// Returns all queues, including empty ones.
     Collection<ForwardQueue<P, T>> all() {
         return queues.values();
     }
 
-    /// Those that had batches when they were last looked at, as of now.
+    /// Returns a copy of the queues that have not been reported as empty.
     List<ForwardQueue<P, T>> active() {
         return List.copyOf(active.values());
     }
 
-    /// One has no batches any more.
+    /// Records that a queue has become empty.
     void onEmptied(ForwardQueue<P, T> queue, long nowMs) {
         if (active.remove(queue.partition, queue)) {
             emptySinceMs.put(queue.partition, nowMs);
         }
     }
 
-    /// Drops those that have been without batches for long enough.
+    /// Drops the queues that have been empty for [#IDLE_TIMEOUT_MS].
     void removeIdle(long nowMs) {
         var oldest = emptySinceMs.entrySet().iterator();
         while (oldest.hasNext()) {

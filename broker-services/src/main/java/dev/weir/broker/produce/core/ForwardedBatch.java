@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.produce.core;
 
-/// One batch on its way to the leader of its partition.
+/// The delivery state of one produce batch that is being forwarded to its partition's leader.
 ///
-/// @param <P> names a partition
-/// @param <T> what the shell sends and answers; nothing here looks at it
+/// @param <P> the type that identifies a partition
+/// @param <T> the caller's request type, which is opaque here
 public final class ForwardedBatch<P, T> {
 
     private final P partition;
@@ -14,26 +14,28 @@ public final class ForwardedBatch<P, T> {
 
     boolean isInFlight;
 
-    /// Of the last attempt. No other has it, so an answer is to this attempt or to none.
+    /// The id of the latest attempt. Ids are unique, so a response to an earlier attempt matches
+    /// nothing.
     long requestId;
 
-    /// Where the last attempt went.
+    /// The node that the latest attempt was sent to.
     int nodeId;
 
     long sentAtMs;
 
-    /// An attempt ended, or may have ended, with the batch in a log.
+    /// Whether an attempt may have stored the batch.
     boolean isMaybeStored;
 
-    /// The last refusal was for what came before this batch, or did not.
+    /// Whether the last rejection was for a gap in the producer's sequence numbers.
     boolean isRejectedForGap;
 
-    /// What decides how a batch is treated.
+    /// The properties that determine how a batch is queued and retried.
     ///
-    /// @param producerId of a batch with a sequence, which is stored once however often it is sent;
-    ///   -1 without one
-    /// @param deadlineMs by then it is answered
-    /// @param isReturned it was at the replica here: it goes before what was forwarded since
+    /// @param producerId the producer id of an idempotent batch, which is stored once however often
+    ///   it is sent; otherwise -1
+    /// @param deadlineMs the monotonic time by which the producer must get a response
+    /// @param isReturned whether the local replica rejected it, so that it precedes the batches
+    ///   forwarded since
     public record Options(long producerId, long deadlineMs, boolean isReturned) {}
 
     public ForwardedBatch(P partition, T request, Options options, long nowMs) {

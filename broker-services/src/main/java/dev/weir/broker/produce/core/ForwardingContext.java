@@ -3,18 +3,19 @@ package dev.weir.broker.produce.core;
 
 import dev.weir.broker.routing.core.Leadership;
 
-/// What is true while an event is decided.
+/// Supplies the current time and partition leadership to the produce forwarding state machine while
+/// it handles an event.
 ///
-/// @param <P> names a partition
+/// @param <P> the type that identifies a partition
 public interface ForwardingContext<P> {
 
-    /// Monotonic.
+    /// Returns the monotonic time in milliseconds.
     long nowMs();
 
-    /// Who leads a partition by the newest image of this node.
+    /// Returns a partition's leader according to this node's latest metadata image.
     Leadership leader(P partition);
 
-    /// Whether batches of this sender for the partition are at the replica here: forwarded ones
-    /// wait for them, see [BatchRoute].
+    /// Returns whether this session has batches for the partition at the local replica. Forwarded
+    /// batches wait for them; see [BatchRoute].
     boolean isLocal(P partition);
 }

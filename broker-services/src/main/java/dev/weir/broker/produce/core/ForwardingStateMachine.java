@@ -16,24 +16,26 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// Brings the forwarded batches of one sender to the leaders of their partitions, through changes
-/// of leader; [ForwardQueue] has the rules of order.
+/// Decides when and where to send one produce session's forwarded batches, retrying them across
+/// leader changes. [ForwardQueue] defines the ordering rules.
 ///
-/// A batch that was refused as not led there waits for an image that new and goes again. One whose
-/// outcome is unknown goes again only if it has a sequence: the leader then tells whether it was
-/// stored. Each event answers with what is to be done now, in this order; each batch ends with one
-/// effect.
+/// A batch that was rejected because the node is not the leader is resent once the metadata is at
+/// least as new as the rejection. A batch with an unknown outcome is resent only if it is
+/// idempotent, so that the leader can deduplicate it.
 ///
-/// @param <P> names a partition
-/// @param <T> what the shell sends and answers
+/// Each event method returns the effects to execute, in order. Every batch ends with exactly one
+/// final effect. Not thread-safe.
+///
+/// @param <P> the type that identifies a partition
+/// @param <T> the caller's request type
 public final class ForwardingStateMachine<P, T> {
 
-    /// Silence of a leader after which a newer one in the image is believed instead.
+    /// How long to wait for a response from a leader once the metadata shows a newer one.
     static final long LEADER_TIMEOUT_MS = 300;
 
     private final ForwardQueues<P, T> queues = new ForwardQueues<>();
 
-    /// What an answer is awaited for, by request id.
+    /// The batches that are waiting for a response, by request id.
     private final Map<Long, ForwardedBatch<P, T>> inFlight = new HashMap<>();
 
     private final Set<Timer> timers = EnumSet.noneOf(Timer.class);
@@ -42,19 +44,19 @@ public final class ForwardingStateMachine<P, T> {
     private boolean isStopping;
     private boolean isClosed;
 
-    /// What a leader's refusal means for a batch.
+    /// What a leader's rejection means for a batch.
     public enum RejectionKind {
-        /// Nothing was stored: the node does not lead, or not yet, or not any more.
+        /// Nothing was stored, because the node is not currently the leader.
         NOT_LEADER,
-        /// Nothing was stored, because of what came before the batch, or did not.
+        /// Nothing was stored, because of a gap in the producer's sequence numbers.
         GAP,
-        /// The batch may be stored or not.
+        /// The batch may or may not have been stored.
         UNKNOWN,
-        /// Nothing was stored, and nothing will be.
+        /// Nothing was stored, and the batch is not retried.
         FINAL
     }
 
-    /// A batch is to be forwarded, behind those before it.
+    /// Queues a batch for forwarding, behind the earlier ones.
     public List<ForwardEffect<P, T>> onBatch(
             ForwardedBatch<P, T> batch, ForwardingContext<P> context) {
         if (isClosed) {
@@ -65,14 +67,15 @@ public final class ForwardingStateMachine<P, T> {
         return advance(context);
     }
 
-    /// Something may go on: a stream takes more, or no batch is at the replica here any more.
+    /// Resumes sending, because a stream has capacity again or no batch remains at the local
+    /// replica.
     public List<ForwardEffect<P, T>> onReady(ForwardingContext<P> context) {
         return advance(context);
     }
 
-    // ------------------------------------------------------------------ how a sending went
+    // ------------------------------------------------------------------ send results
 
-    /// The batch is on its way.
+    /// Reports that the batch was sent.
     public List<ForwardEffect<P, T>> onSent(
             ForwardEffect.Send<P, T> send, ForwardingContext<P> context) {
         var batch = send.batch();
@@ -85,7 +88,7 @@ public final class ForwardingStateMachine<P, T> {
         return drainEffects();
     }
 
-    /// The stream or the leader takes nothing now, and will say when it does.
+    /// Reports that the stream cannot take the batch now. [#onReady] follows when it can.
     public List<ForwardEffect<P, T>> onHeld(ForwardEffect.Send<P, T> send) {
         var queue = queueOf(send.batch());
         queue.isSending = false;
@@ -93,16 +96,16 @@ public final class ForwardingStateMachine<P, T> {
         return drainEffects();
     }
 
-    /// There is no way to the leader.
+    /// Reports that the leader is unreachable.
     public List<ForwardEffect<P, T>> onUnreachable(
             ForwardEffect.Send<P, T> send, ForwardingContext<P> context) {
         queueOf(send.batch()).onConnectionFailed(context.nowMs());
         return onHeld(send);
     }
 
-    // ------------------------------------------------------------------ what leaders say
+    // ------------------------------------------------------------------ leader responses
 
-    /// A leader has stored a batch.
+    /// Reports that a leader has stored a batch.
     public List<ForwardEffect<P, T>> onStored(
             long requestId, ProduceReceipt receipt, ForwardingContext<P> context) {
         var batch = inFlight.get(requestId);
@@ -115,9 +118,9 @@ public final class ForwardingStateMachine<P, T> {
         return advance(context);
     }
 
-    /// A leader has refused a batch.
+    /// Reports that a leader has rejected a batch.
     ///
-    /// @param epoch the newest leader epoch of which it tells; -1: none
+    /// @param epoch the latest leader epoch in the rejection, or -1 if there is none
     public List<ForwardEffect<P, T>> onRejected(
             long requestId, RejectionKind rejection, int epoch, ForwardingContext<P> context) {
         var batch = inFlight.get(requestId);
@@ -142,18 +145,19 @@ public final class ForwardingStateMachine<P, T> {
         }
     }
 
-    /// The request whose answer is awaited for a batch; `null` if it is known no more.
+    /// Returns the request with this id, or null if it is no longer in flight.
     public @Nullable T inFlightRequest(long requestId) {
         var batch = inFlight.get(requestId);
         return batch == null ? null : batch.request();
     }
 
-    /// Whether a node owes an answer.
+    /// Returns whether any batch is waiting for a response from a node.
     public boolean hasInFlight(int nodeId) {
         return inFlight.values().stream().anyMatch(batch -> batch.nodeId == nodeId);
     }
 
-    /// The stream to a node broke: what it has not answered, it never will.
+    /// Reports that the stream to a node has ended, so the outcome of its in-flight batches is
+    /// unknown.
     public List<ForwardEffect<P, T>> onStreamEnded(int nodeId, ForwardingContext<P> context) {
         for (var queue : queues.active()) {
             for (var batch : queue.batches()) {
@@ -178,12 +182,12 @@ public final class ForwardingStateMachine<P, T> {
     private ForwardQueue<P, T> queueOf(ForwardedBatch<P, T> batch) {
         var queue = queues.find(batch.partition());
         if (queue == null) {
-            throw new IllegalStateException("a batch without an answer has no order");
+            throw new IllegalStateException("an uncompleted batch has no forward queue");
         }
         return queue;
     }
 
-    /// Sent, and nobody says what became of it.
+    /// Retries an idempotent batch whose outcome is unknown, and fails any other.
     private void handleUnknownOutcome(
             ForwardQueue<P, T> queue, ForwardedBatch<P, T> batch, int epoch, long nowMs) {
         batch.isMaybeStored = true;
@@ -194,7 +198,8 @@ public final class ForwardingStateMachine<P, T> {
         }
     }
 
-    /// What may be stored is not said to be refused, unless a leader missed what comes before it.
+    /// Fails a batch. One that may have been stored is reported as `UNKNOWN`, unless a leader
+    /// rejected it for a sequence gap.
     private void fail(ForwardQueue<P, T> queue, ForwardedBatch<P, T> batch, Failure failure) {
         queue.complete(batch);
         boolean isLeaderVerdict = failure == Failure.LEADER_ERROR || failure == Failure.NO_LEADER;
@@ -202,7 +207,7 @@ public final class ForwardingStateMachine<P, T> {
         effects.add(new ForwardEffect.Rejected<>(batch, isKnown ? failure : Failure.UNKNOWN));
     }
 
-    // ------------------------------------------------------------------ time and ends
+    // ------------------------------------------------------------------ timers and shutdown
 
     public List<ForwardEffect<P, T>> onTimer(Timer timer, ForwardingContext<P> context) {
         timers.remove(timer);
@@ -212,13 +217,13 @@ public final class ForwardingStateMachine<P, T> {
         return advance(context);
     }
 
-    /// The node stops: what waits for a leader is refused.
+    /// Starts rejecting the batches that wait for a leader, because the node is shutting down.
     public List<ForwardEffect<P, T>> onStop(ForwardingContext<P> context) {
         isStopping = true;
         return advance(context);
     }
 
-    /// The sender is gone, or has all its answers.
+    /// Drops all batches, because the producer has disconnected or received all responses.
     public List<ForwardEffect<P, T>> onClose() {
         isClosed = true;
         for (var queue : queues.active()) {
@@ -229,7 +234,8 @@ public final class ForwardingStateMachine<P, T> {
         return drainEffects();
     }
 
-    /// Deadlines, waits that are too long, leaders that went silent.
+    /// Handles expired deadlines, expired waits for a leader, and unresponsive leaders that have
+    /// been replaced.
     private void checkTimeouts(ForwardingContext<P> context) {
         long nowMs = context.nowMs();
         queues.removeIdle(nowMs);
@@ -257,9 +263,9 @@ public final class ForwardingStateMachine<P, T> {
                         && nowMs - batch.sinceMs >= LeaderRetryPolicy.LEADER_WAIT_MS);
     }
 
-    // ------------------------------------------------------------------ what goes next
+    // ------------------------------------------------------------------ sending
 
-    /// Every event ends by sending what can be sent.
+    /// Sends whatever can be sent and schedules the timers. Runs at the end of an event.
     private List<ForwardEffect<P, T>> advance(ForwardingContext<P> context) {
         boolean isWaiting = false;
         for (var queue : queues.active()) {

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The order of a sender's batches while leaders change, pure: `(state, event, now) -> effects`.
+/// The deterministic logic that keeps a producer's forwarded batches in order across leader
+/// changes: `(state, event, now) -> effects`.
 ///
-/// [dev.weir.broker.produce.core.ForwardingStateMachine] owns what one sender has forwarded and
-/// decides what is sent where, and when; its shell has the streams, the timers and the bytes. Sees
-/// no clock, lock, buffer or wire.
+/// [dev.weir.broker.produce.core.ForwardingStateMachine] holds the forwarded batches of one produce
+/// session and decides what to send where, and when. Its caller owns the streams, timers and
+/// buffers. This package uses no clock, locks, buffers or network.
 @NullMarked
 package dev.weir.broker.produce.core;
 

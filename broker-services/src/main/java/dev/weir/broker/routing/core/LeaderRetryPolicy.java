@@ -3,86 +3,87 @@ package dev.weir.broker.routing.core;
 
 import org.jspecify.annotations.Nullable;
 
-/// Decides which node to ask about a partition, when to ask again, and when to give up: for one
-/// question, or for a stream that goes on through any number of leaders.
+/// Decides which node a forwarded request is sent to, when to retry it, and when to give up. An
+/// instance serves one request, or one stream across any number of leader changes.
 ///
-/// The caller runs this loop, and reports what became of each try:
+/// The caller runs this loop and reports the outcome of each attempt:
 ///
 /// ```
-///            ┌──────────────── next(who leads by the image, now) ◀───────────────┐
-///            ▼                        │                     │                    │
-///    Ask: ask that node           Wait: look again      GiveUp: tell the         │
-///            │                    after so long ──▶     sender why               │
-///            ├─ it refuses, since it does not lead ──▶ refused(epoch, now) ──────┤
-///            ├─ it cannot be reached, or the connection ends ──▶ failed(now) ────┤
-///            └─ it serves ──▶ served(), and later perhaps one of the above ──────┘
+///   next(leadership, now)
+///     ├─ Wait:   call next() again after the delay
+///     ├─ GiveUp: return an error to the client
+///     └─ Send:   send to that node, report the outcome, call next() again
+///          ├─ it is not the leader:                  onRejected(epoch, now)
+///          ├─ it is unreachable, or the call breaks: onFailed(now)
+///          └─ it serves the request:                 onServed(), perhaps later one of the above
 /// ```
 ///
-/// The rules:
+/// The policy:
 ///
-/// 1. **An older epoch is not believed.** A refusal names the newest leader epoch that its node
-///    knows. An image that is older than that names a leader of the past, and is waited out.
-/// 2. **A new leader is asked at once**, the same one again after a pause: 10 ms, then twice as
-///    long each time, up to 100 ms.
-/// 3. **A node that has the question is left only for a newer leader on another node.** A node that
-///    hangs says nothing, not even that it leads no more, so the image is looked at while it is
-///    asked. If it answers after all, the caller ignores that.
-/// 4. **The sender is told in the end**: after [#LEADER_WAIT_MS] in which nobody served, or after
-///    [#SERVED_WAIT_MS] if it is a stream that was served before.
-/// 5. **Time in which a node served does not count.** When a leader ends after an hour, the wait
-///    for the next begins then. A node also serves while it keeps the question for long, as it does
-///    with a read that waits for records. And a leader that was never asked is asked even when the
-///    time is over.
+/// 1. **Stale epochs are ignored.** A rejection carries the latest leader epoch known to the
+///    rejecting node. Nothing is sent until the local metadata has reached that epoch.
+/// 2. **A new leader is tried immediately.** The same leader is retried after a backoff that starts
+///    at 10 ms and doubles up to 100 ms.
+/// 3. **An attempt in flight is abandoned only for a newer leader on another node.** A hung node
+///    cannot report that it lost leadership, so the metadata is polled during the attempt. The
+///    caller ignores a late response.
+/// 4. **The wait is bounded.** The request fails after [#LEADER_WAIT_MS] without being served, or
+///    after [#SERVED_WAIT_MS] for a stream that was served before.
+/// 5. **Time spent being served does not count.** The wait for the next leader starts when the
+///    previous one fails. A node that holds a request for a long time, such as a long-polling
+///    fetch, also counts as serving it. A leader that has not been tried yet is tried even after
+///    the timeout.
 ///
-/// Which refusals mean "ask another node" is known to the caller; every other one is an answer.
-/// Times are monotonic milliseconds.
+/// The caller decides which errors are leadership errors; all others are final. Times are monotonic
+/// milliseconds.
 ///
-/// **Threading:** owned by its caller's turns.
+/// Not thread-safe.
 public final class LeaderRetryPolicy {
 
-    /// How long something waits for a leader before its sender hears that there is none: longer
-    /// than an election, short enough not to hide that nobody can lead.
+    /// How long a request waits for a leader before it fails: longer than an election, but short
+    /// enough not to hide an offline partition.
     public static final long LEADER_WAIT_MS = 5_000;
 
-    /// How long a stream that was served waits for the next leader.
+    /// How long a stream that has already been served waits for the next leader.
     public static final long SERVED_WAIT_MS = 30_000;
 
-    /// How often the image is looked at while nobody is asked.
+    /// The interval between metadata checks while no attempt is in flight.
     public static final long POLL_INTERVAL_MS = 5;
 
-    /// How often the image is looked at while a node is asked.
+    /// The interval between metadata checks while an attempt is in flight.
     public static final long LEADER_CHECK_INTERVAL_MS = 200;
 
-    /// A node that kept a question for so long was not just unreachable: connecting takes less.
+    /// An attempt that lasted this long must have reached its node, because connecting takes less
+    /// time.
     private static final long CONNECTED_THRESHOLD_MS = 2_500;
 
     private static final long MIN_BACKOFF_MS = 10;
     private static final long MAX_BACKOFF_MS = 100;
 
-    /// What to do now.
+    /// The caller's next action.
     public sealed interface Step {
 
-        /// Ask this node, and leave the one that was asked before, if any.
+        /// Send to `leader`, abandoning any attempt in flight.
         record Send(Leadership.Leader leader) implements Step {}
 
-        /// Nothing; look again after this time, or when something happened.
+        /// Call [LeaderRetryPolicy#next] again after `delayMs`, or earlier if an event occurs.
         record Wait(long delayMs) implements Step {}
 
-        /// There is nobody to ask.
+        /// Fail the request.
         ///
-        /// @param isDeleted whether the partition is gone; otherwise the time is over
+        /// @param isDeleted true if the partition was deleted, false if the wait timed out
         record GiveUp(boolean isDeleted) implements Step {}
     }
 
-    /// Since when nobody has served.
+    /// The start of the current wait for a leader.
     private long sinceMs;
 
     private long waitMs = LEADER_WAIT_MS;
 
-    /// The highest leader epoch that is known of: it never falls.
+    /// The highest leader epoch seen so far. It never decreases.
     private int minEpoch = -1;
 
-    /// The leader that was asked last. It has the question while [#isInFlight].
+    /// The target of the latest attempt, which is still in progress while [#isInFlight].
     private Leadership.@Nullable Leader leader;
 
     private boolean isInFlight;
@@ -91,22 +92,22 @@ public final class LeaderRetryPolicy {
     private long notBeforeMs = Long.MIN_VALUE;
     private long backoffMs = MIN_BACKOFF_MS;
 
-    /// Begins to wait.
+    /// Creates a policy whose wait starts at `nowMs`.
     public LeaderRetryPolicy(long nowMs) {
         this.sinceMs = nowMs;
     }
 
-    /// The question was answered for good, and another one begins to wait: what is known of leaders
-    /// stays, and their pauses too.
+    /// Restarts the wait for a new request after the previous one has completed. Keeps the known
+    /// leader epoch and the backoff.
     public void restart(long nowMs) {
         isInFlight = false;
         isServed = false;
         sinceMs = nowMs;
     }
 
-    /// What to do now.
+    /// Returns the caller's next action.
     ///
-    /// @param leadership who leads by the newest image
+    /// @param leadership the partition's leader in the latest metadata image
     public Step next(Leadership leadership, long nowMs) {
         if (leadership instanceof Leadership.Deleted) {
             return new Step.GiveUp(true);
@@ -131,16 +132,16 @@ public final class LeaderRetryPolicy {
                 : new Step.Wait(POLL_INTERVAL_MS);
     }
 
-    /// The node that was asked refused: it does not lead, or not yet, or not any more.
+    /// Reports that the node rejected the attempt because it is not currently the leader.
     ///
-    /// @param epoch the newest leader epoch that the refusal tells of; -1: none
+    /// @param epoch the leader epoch in the rejection, or -1 if there is none
     public void onRejected(int epoch, long nowMs) {
         minEpoch = Math.max(minEpoch, epoch);
         onFailed(nowMs);
     }
 
-    /// The node that was asked cannot be reached, or its connection ended. Nothing, if none has the
-    /// question.
+    /// Reports that the node is unreachable or that its connection ended. Does nothing if no
+    /// attempt is in flight.
     public void onFailed(long nowMs) {
         if (!isInFlight) {
             return;
@@ -154,19 +155,20 @@ public final class LeaderRetryPolicy {
         backoffMs = Math.min(MAX_BACKOFF_MS, backoffMs * 2);
     }
 
-    /// The node that was asked serves.
+    /// Reports that the node is serving the request.
     public void onServed() {
         isServed = true;
         waitMs = SERVED_WAIT_MS;
         backoffMs = MIN_BACKOFF_MS;
     }
 
-    /// The leader that has the question; `null`: none.
+    /// Returns the target of the attempt in flight, or null if there is none.
     public Leadership.@Nullable Leader inFlightLeader() {
         return isInFlight ? leader : null;
     }
 
-    /// A node that has the question and leads again in a newer epoch knows that itself.
+    /// Returns whether `current` needs a new attempt. A node that is reelected while it holds the
+    /// request handles the new epoch itself.
     private boolean isNew(Leadership.Leader current) {
         var last = leader;
         return last == null

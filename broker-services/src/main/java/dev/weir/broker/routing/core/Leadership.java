@@ -1,20 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.routing.core;
 
-/// Who leads a partition, by this node's image.
+/// The leadership state of a partition according to this node's metadata: it has a leader, has
+/// none, or was deleted.
 public sealed interface Leadership {
 
     /// The topic or partition is not in the image.
     record Deleted() implements Leadership {}
 
-    /// No replica leads.
+    /// The partition has no leader.
     ///
-    /// @param epoch the newest leader epoch
+    /// @param epoch the latest leader epoch
     record NoLeader(int epoch) implements Leadership {}
 
-    /// A node leads, this one or another.
-    ///
-    /// @param nodeId which
-    /// @param epoch its leader epoch
+    /// The partition's leader, which may be this node, and its leader epoch.
     record Leader(int nodeId, int epoch) implements Leadership {}
 }

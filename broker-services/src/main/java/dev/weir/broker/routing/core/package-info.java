@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// How a node finds the leader of a partition for somebody who came to the wrong node, as a pure
-/// function of events and time.
+/// The retry logic for forwarding a request to a partition's leader, as a deterministic state
+/// machine without I/O, clocks or threads.
 ///
-/// [dev.weir.broker.routing.core.LeaderRetryPolicy] owns all state of one search. No I/O, no clock,
-/// no thread.
+/// [LeaderRetryPolicy] holds the state of one request or stream. Its input is a [Leadership] taken
+/// from the metadata image.
 @NullMarked
 package dev.weir.broker.routing.core;
 

@@ -17,13 +17,15 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// The cluster as its nodes told of it at one moment. Immutable.
+/// An immutable snapshot of the cluster's nodes, partitions and consumer groups, merged from the
+/// status reports of all nodes.
 ///
-/// @param atMs wall time of the node that asked
-/// @param nodes by id; those that did not answer in time are missing
-/// @param partitions by their leaders' words
-/// @param groups by name
-/// @param groupsByTopic names of the groups that read a topic or have a place in it, by its id
+/// @param atMs the collecting node's time, in epoch milliseconds
+/// @param nodes the reports by node id, omitting nodes that did not respond in time
+/// @param partitions the partitions as reported by their leaders
+/// @param groups the lag of each group, by name
+/// @param groupsByTopic for each topic id, the groups that subscribe to it or have committed
+///   offsets for it
 public record ClusterStatus(
         long atMs,
         SortedMap<Integer, NodeReport> nodes,
@@ -31,14 +33,17 @@ public record ClusterStatus(
         SortedMap<String, GroupLag> groups,
         Map<UUID, List<String>> groupsByTopic) {
 
-    /// Nobody was asked yet.
+    /// The empty status before the first collection.
     public static final ClusterStatus NONE =
             new ClusterStatus(0, new TreeMap<>(), Map.of(), new TreeMap<>(), Map.of());
 
-    /// Records whose times are asked for at once; a group beyond them is behind by records only.
+    /// The maximum number of record timestamps that one collection looks up. Groups beyond the
+    /// limit have a lag in records but no time lag.
     public static final int MAX_POSITIONS = 2_000;
 
-    /// @param firstUnreadTimestamps times of records, as far as they are known
+    /// Merges the reports.
+    ///
+    /// @param firstUnreadTimestamps the known timestamps of the records returned by [#firstUnread]
     public static ClusterStatus of(
             Collection<NodeReport> reports,
             Map<RecordPosition, Long> firstUnreadTimestamps,
@@ -57,9 +62,10 @@ public record ClusterStatus(
         return new ClusterStatus(nowMs, nodes, partitions, groups, groupsByTopic(groups.values()));
     }
 
-    /// The records whose times tell how far groups are behind.
+    /// Returns the positions of all groups' first unconsumed records, whose timestamps determine
+    /// the time lag.
     ///
-    /// @return at most [#MAX_POSITIONS]
+    /// @return at most [#MAX_POSITIONS] positions
     public static Set<RecordPosition> firstUnread(Collection<NodeReport> reports) {
         var partitions = partitions(reports);
         var positions = new LinkedHashSet<RecordPosition>();
@@ -76,7 +82,8 @@ public record ClusterStatus(
         var partitions = new HashMap<TopicIdPartition, LedPartition>();
         for (var report : reports) {
             for (var partition : report.partitions()) {
-                // While a leader changes two may tell; who has more is the newer one.
+                // During a leader change, two nodes may report the partition. The higher end offset
+                // is the more recent.
                 partitions.merge(
                         partition.id(),
                         partition,
@@ -86,7 +93,8 @@ public record ClusterStatus(
         return partitions;
     }
 
-    /// Which groups read each topic, or have a place in it, in order.
+    /// Returns, for each topic id, the sorted names of the groups that subscribe to it or have
+    /// committed offsets for it.
     private static Map<UUID, List<String>> groupsByTopic(Collection<GroupLag> groups) {
         var groupsByTopic = new HashMap<UUID, List<String>>();
         for (var group : groups) {

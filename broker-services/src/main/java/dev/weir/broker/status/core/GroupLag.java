@@ -15,16 +15,16 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeSet;
 
-/// How far a group is behind, all partitions together. Immutable.
+/// The lag of a consumer group, in records and in time, in total and per partition. Immutable.
 ///
-/// @param lag records, at most: offsets may be missing between them. Partitions with unknown lag
-///   are left out
-/// @param lagMs age of the oldest record that is unread; 0 if there is none, or if its time is not
-///   known
-/// @param lastCommitMs wall time; empty if it never committed
-/// @param committedOffsetSum sum of its committed offsets, to tell its pace by
-/// @param endOffsetSum sum of its partitions' ends, likewise
-/// @param partitions those that it has a place in, or that members want
+/// @param lag an upper bound on the number of unconsumed records, since offsets may have gaps.
+///   Excludes partitions whose lag is unknown
+/// @param lagMs the age of the oldest unconsumed record; 0 if there is none or its timestamp is
+///   unknown
+/// @param lastCommitMs the time of the last commit in epoch milliseconds; empty if there was none
+/// @param committedOffsetSum the sum of the committed offsets, used to derive the consumption rate
+/// @param endOffsetSum the sum of the high watermarks, used to derive the production rate
+/// @param partitions the partitions that the group subscribes to or has committed offsets for
 public record GroupLag(
         GroupSummary summary,
         long lag,
@@ -34,12 +34,14 @@ public record GroupLag(
         long endOffsetSum,
         List<PartitionLag> partitions) {
 
-    /// One partition.
+    /// The group's lag in one partition.
     ///
-    /// @param owner member id; empty: nobody has it
-    /// @param committed empty: nothing was ever committed
-    /// @param lag the lag; empty without a committed offset, and while no leader reports the end
-    /// @param lagMs as for the group
+    /// @param owner the id of the assigned member; empty if the partition is unassigned
+    /// @param committed the committed offset, if any
+    /// @param lag in records; empty if there is no committed offset or no leader reported the high
+    ///   watermark
+    /// @param lagMs the age of the oldest unconsumed record; 0 if there is none or its timestamp is
+    ///   unknown
     public record PartitionLag(
             TopicIdPartition id,
             String owner,
@@ -52,9 +54,11 @@ public record GroupLag(
         return (int) partitions.stream().filter(partition -> partition.lag.isEmpty()).count();
     }
 
-    /// @param ends partitions, by their leaders' words
-    /// @param firstUnreadTimestamps times of the first unread records, where they are known
-    /// @param nowMs wall time
+    /// Computes the lag of a group.
+    ///
+    /// @param ends the partitions as reported by their leaders
+    /// @param firstUnreadTimestamps the known timestamps of first unconsumed records
+    /// @param nowMs epoch milliseconds
     public static GroupLag of(
             GroupReport group,
             Map<TopicIdPartition, LedPartition> ends,
@@ -113,15 +117,16 @@ public record GroupLag(
         return new PartitionLag(id, owner, committed, OptionalLong.of(lag), lagMs);
     }
 
-    /// What is below the log start was removed, and nobody can read it any more.
+    /// Returns the next offset that the group can read. Records below the log start offset have
+    /// been deleted.
     private static long firstUnread(long committed, LedPartition led) {
         return Math.max(led.startOffset(), committed);
     }
 
-    /// A record, by its place.
+    /// The partition and offset of a record.
     public record RecordPosition(TopicIdPartition partition, long offset) {}
 
-    /// The first unread records of a group, whose times tell how far it is behind.
+    /// Returns the position of the group's first unconsumed record in each partition that has lag.
     static List<RecordPosition> firstUnread(
             GroupReport group, Map<TopicIdPartition, LedPartition> ends) {
         var positions = new ArrayList<RecordPosition>();

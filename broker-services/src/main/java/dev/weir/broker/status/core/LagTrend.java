@@ -4,26 +4,27 @@ package dev.weir.broker.status.core;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// How a group got on while somebody looked: a sample about every half minute, for an hour at most.
-/// Immutable.
+/// The recent lag history of one consumer group: up to 120 samples, taken about every 30 seconds
+/// while cluster status is being collected. Immutable.
 ///
-/// @param samples the oldest first
+/// @param samples oldest first
 public record LagTrend(List<Sample> samples) {
 
-    /// No samples.
+    /// The empty history.
     public static final LagTrend NONE = new LagTrend(List.of());
 
     private static final long MIN_SAMPLE_INTERVAL_MS = 25_000;
     private static final int MAX_SAMPLES = 120;
 
-    /// Below it a lag that grows is a moment's.
+    /// A growing time lag below this threshold is treated as transient.
     private static final long MIN_LAG_MS = 10_000;
 
-    /// At one moment, as in [GroupLag].
+    /// The values of a [GroupLag] at `atMs`, in epoch milliseconds.
     public record Sample(
             long atMs, long lag, long lagMs, long committedOffsetSum, long endOffsetSum) {}
 
-    /// With one more, unless the last one was only just taken.
+    /// Returns this history with a new sample, or unchanged if the last sample is less than 25
+    /// seconds old.
     public LagTrend with(GroupLag group, long nowMs) {
         if (!samples.isEmpty() && nowMs - samples.getLast().atMs < MIN_SAMPLE_INTERVAL_MS) {
             return this;
@@ -43,7 +44,8 @@ public record LagTrend(List<Sample> samples) {
                         .toList());
     }
 
-    /// Whether the group fell further back since a minute ago or more.
+    /// Returns whether the time lag is at least 10 seconds, and both it and the record lag are
+    /// higher than two samples ago (about a minute).
     public boolean isFallingBehind() {
         if (samples.size() < 3) {
             return false;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.status.core;
 
-/// Names a group member in findings. Stateless.
+/// Formats a short, human-readable label for a consumer group member, for use in diagnostic
+/// messages.
 public final class MemberLabel {
 
     /// Member ids often begin with the client id and end with a random part, so the end is used.

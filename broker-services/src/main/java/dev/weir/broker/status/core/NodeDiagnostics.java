@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// A node's measurements of its own ability to serve. These are facts with durations; the
-/// thresholds belong to the health evaluator. Immutable.
+/// The part of a node's status report that describes its problems: stalled work, metadata lag,
+/// faulty replicas, failing requests and unreachable peers. It holds only measurements; the health
+/// evaluator applies the thresholds. Immutable.
 ///
 /// @param controller present if the node is the active controller
 /// @param oldestWorkMs how long the oldest flush, queued task or file system query has been waiting
@@ -28,10 +29,10 @@ public record NodeDiagnostics(
         List<UnreachablePeer> unreachable,
         List<NodeProblem> problems) {
 
-    /// The metadata quorum as the active controller sees it.
+    /// The state of the metadata quorum as reported by the active controller.
     ///
-    /// @param metadataOffset of the controller's image
-    /// @param voters the whole configuration, including the controller
+    /// @param metadataOffset the offset of the controller's metadata image
+    /// @param voters all voters, including the controller
     public record ControllerView(long term, long metadataOffset, List<Voter> voters) {}
 
     /// One voter of the metadata quorum.
@@ -49,22 +50,23 @@ public record NodeDiagnostics(
 
         /// The fault of a replica.
         public enum Kind {
-            /// It leads and has uncommitted records, and its high watermark has not moved.
+            /// The replica is the leader and has uncommitted records, but its high watermark has
+            /// not advanced.
             STALLED,
-            /// It rejected an append in the last seconds for lack of space.
+            /// The replica rejected an append in the last few seconds for lack of disk space.
             FULL,
-            /// It cannot be opened, or takes no calls.
+            /// The replica cannot be opened or does not accept requests.
             OFFLINE,
             /// Some of its records are corrupt and not repaired yet.
             CORRUPT,
-            /// It has committed records that its leader lacks.
+            /// The replica has committed records that its leader lacks.
             AHEAD
         }
     }
 
     /// Client requests that keep failing through no fault of the client.
     ///
-    /// @param reason as in `docs/errors.md`
+    /// @param reason as in `docs/reference/errors.md`
     /// @param durationMs from the first to the latest failure of the current series
     public record FailingRequests(String reason, long durationMs) {}
 

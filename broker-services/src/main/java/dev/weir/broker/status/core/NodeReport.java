@@ -10,10 +10,9 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.SortedSet;
 
-/// What a node tells of itself, and of what it answers for. Immutable.
+/// One node's status report: its process and disks, its diagnostics, the partitions that it leads
+/// and the groups that it coordinates. Immutable.
 ///
-/// @param partitions those that it leads
-/// @param groups those that it coordinates
 /// @param isComplete false if partitions or groups are missing, because they did not respond in
 ///   time or are still being loaded
 public record NodeReport(
@@ -24,19 +23,21 @@ public record NodeReport(
         List<GroupReport> groups,
         boolean isComplete) {
 
-    /// Returns the report without partitions and groups, for a fenced node that may still believe
-    /// that it leads them.
+    /// Returns the report without partitions and groups. Used for a fenced node, whose leadership
+    /// state may be stale.
     public NodeReport withoutLeaderships() {
         return new NodeReport(nodeId, process, diagnostics, List.of(), List.of(), isComplete);
     }
 
-    /// The process and its disks.
+    /// Information about the node's process and disks.
     ///
-    /// @param startedMs wall time
-    /// @param clockWarning why nothing is removed for its age there; empty: it is
-    /// @param isGcOverloaded whether it is stuck in garbage collection, or has not yet recovered
-    /// @param directories the main one first
-    /// @param traffic of the last hour, the oldest first
+    /// @param startedMs the start time, in epoch milliseconds
+    /// @param clockWarning why the clock is considered unreliable, which suspends time-based
+    ///   retention; empty if it is reliable
+    /// @param isGcOverloaded whether the node is stuck in garbage collection or has not yet
+    ///   recovered
+    /// @param directories the data directories, the main one first
+    /// @param traffic the samples of the last hour, oldest first
     public record ProcessInfo(
             String version,
             long startedMs,
@@ -45,25 +46,25 @@ public record NodeReport(
             List<Directory> directories,
             List<TrafficSample> traffic) {}
 
-    /// A directory with logs.
+    /// The disk space of a data directory.
     ///
-    /// @param totalBytes of its file system; 0 if it does not tell
+    /// @param totalBytes the size of its file system; 0 if unknown
     public record Directory(String path, long totalBytes, long freeBytes) {}
 
-    /// Half a minute of a node's clients.
+    /// A node's client traffic, averaged over 30 seconds.
     ///
-    /// @param endMs wall time
-    /// @param writtenBytes a second, of their batches
-    /// @param readBytes a second
+    /// @param endMs the end of the interval, in epoch milliseconds
+    /// @param writtenBytes bytes produced per second
+    /// @param readBytes bytes fetched per second
     public record TrafficSample(long endMs, long writtenBytes, long readBytes) {}
 
-    /// A partition, by its leader's word.
+    /// A partition as reported by its leader.
     ///
-    /// @param sizeBytes of one copy
-    /// @param bytesPerSecond that were written in the last minute
-    /// @param lastWriteMs wall time; empty without records
-    /// @param startOffset of the first record that is there
-    /// @param endOffset exclusive, of what is committed
+    /// @param sizeBytes the size of the leader's replica
+    /// @param bytesPerSecond the write rate over the last minute
+    /// @param lastWriteMs in epoch milliseconds; empty if there are no records
+    /// @param startOffset the log start offset, inclusive
+    /// @param endOffset the high watermark, exclusive
     public record LedPartition(
             TopicIdPartition id,
             long sizeBytes,
@@ -72,14 +73,14 @@ public record NodeReport(
             long startOffset,
             long endOffset) {}
 
-    /// A group, by its coordinator's word.
+    /// A consumer group as reported by its coordinator.
     ///
-    /// @param offsets committed
-    /// @param owners member ids, by the partitions that they have
-    /// @param subscribed all partitions that members want
+    /// @param offsets the committed offsets
+    /// @param owners the id of the member to which each partition is assigned
+    /// @param subscribed all partitions that members subscribe to
     /// @param memberLabels by member id; see [MemberLabel]
-    /// @param idleSinceMs wall time at which its last member left or it last committed, whichever
-    ///   was later; meaningless while it has members
+    /// @param idleSinceMs when the last member left or the group last committed, whichever was
+    ///   later, in epoch milliseconds; meaningless while the group has members
     public record GroupReport(
             GroupSummary summary,
             Map<TopicIdPartition, CommittedOffset> offsets,

@@ -8,7 +8,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Finds series of failed requests in periodic samples of the error counters. Not thread-safe.
+/// Measures how long requests have kept failing with each error reason, from periodic samples of
+/// the error counters. Not thread-safe.
 public final class RequestFailureTracker {
 
     /// A series ends when no request has failed for this long.

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/// What follows from the nodes' reports. Pure: no clock, no thread, no I/O.
+/// The data model and pure logic of cluster status, without clocks, threads or I/O. [ClusterStatus]
+/// merges the [NodeReport]s of all nodes. [GroupLag] and [LagTrend] describe the lag of consumer
+/// groups.
 @NullMarked
 package dev.weir.broker.status.core;
 

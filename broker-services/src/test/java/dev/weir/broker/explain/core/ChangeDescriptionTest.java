@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/// Past changes as sentences.
+/// Tests the text that [ChangeDescription] produces for entries of the metadata history.
 class ChangeDescriptionTest {
 
     private static final MetadataChangeAuthor ADMIN =
@@ -40,7 +40,7 @@ class ChangeDescriptionTest {
     void describesTopicDeletionWithAuthorAndSize() {
         var description = describe(Optional.of(ADMIN), new TopicDeleted(PartitionScenario.TOPIC));
 
-        assertThat(description.text()).isEqualTo("admin deleted t");
+        assertThat(description.text()).isEqualTo("admin deleted topic t");
         assertThat(description.detail()).isEqualTo("It had 1 partition, 3 replicas.");
         assertThat(description.topics()).containsExactly("t");
     }
@@ -52,7 +52,7 @@ class ChangeDescriptionTest {
         assertThat(
                         describe(Optional.of(anonymous), new TopicDeleted(PartitionScenario.TOPIC))
                                 .text())
-                .isEqualTo("Somebody at 10.0.9.14 deleted t");
+                .isEqualTo("An anonymous client at 10.0.9.14 deleted topic t");
     }
 
     @Test
@@ -70,7 +70,7 @@ class ChangeDescriptionTest {
                         image.with(List.of(second)));
 
         assertThat(ChangeDescription.of(change).orElseThrow().text())
-                .isEqualTo("admin set retention.ms of t to 14 days, not 7 days");
+                .isEqualTo("admin set retention.ms of t to 14 days (was 7 days)");
     }
 
     @Test

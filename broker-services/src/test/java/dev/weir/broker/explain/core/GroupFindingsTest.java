@@ -19,7 +19,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Findings about groups that a real coordinator has.
+/// Tests the findings of `weir explain group`, using group snapshots from a real coordinator state
+/// machine.
 class GroupFindingsTest {
 
     private static final EffectiveSetting RETENTION =
@@ -64,7 +65,7 @@ class GroupFindingsTest {
         commit(member, 0, 7);
 
         assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_HEALTHY);
-        assertThat(onlyFinding().cause()).startsWith("1 member has 2 partitions");
+        assertThat(onlyFinding().cause()).startsWith("1 member owns 2 partitions");
     }
 
     @Test
@@ -94,7 +95,7 @@ class GroupFindingsTest {
         groups.nowMs += 400_000;
 
         assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_EMPTY);
-        assertThat(onlyFinding().cause()).contains("6 min ago", "forgotten in 10 min", "(file)");
+        assertThat(onlyFinding().cause()).contains("6 min ago", "expire in 10 min", "(file)");
         assertThat(onlyFinding().measures()).containsEntry(Measure.DURATION_MS, 600_000L);
     }
 
@@ -105,7 +106,7 @@ class GroupFindingsTest {
         groups.nowMs += 4_000;
 
         assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_MEMBERS_DISCONNECTED);
-        assertThat(onlyFinding().cause()).contains("till-3", "2 partitions wait for 6.0 s");
+        assertThat(onlyFinding().cause()).contains("till-3", "2 partitions are reserved for 6.0 s");
         assertThat(onlyFinding().measures()).containsEntry(Measure.DURATION_MS, 6_000L);
     }
 
@@ -117,8 +118,8 @@ class GroupFindingsTest {
 
         assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_PARTITIONS_REVOKING);
         assertThat(onlyFinding().cause())
-                .startsWith("t-1 is on the way to other members")
-                .contains("until member test (m1) says", "within 4.0 s is removed");
+                .startsWith("t-1 is being reassigned")
+                .contains("until member test (m1) acknowledges", "within 4.0 s is removed");
         assertThat(onlyFinding().measures()).containsEntry(Measure.DURATION_MS, 4_000L);
     }
 
@@ -172,7 +173,7 @@ class GroupFindingsTest {
 
         assertThat(codes())
                 .containsExactly(FindingCode.GROUP_EMPTY, FindingCode.GROUP_LAG_WITHOUT_CONSUMER);
-        assertThat(findings().getLast().cause()).contains("12 records are unread in t-0 (12)");
+        assertThat(findings().getLast().cause()).contains("a lag of 12 records in t-0 (12)");
     }
 
     @Test
@@ -199,13 +200,13 @@ class GroupFindingsTest {
 
         assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_LAG);
         assertThat(onlyFinding().cause())
-                .startsWith("35 records are unread in t-1 (30) and t-0 (5)");
+                .startsWith("the group has a lag of 35 records in t-1 (30) and t-0 (5)");
         assertThat(onlyFinding().measures()).containsEntry(Measure.RECORDS, 35L);
-        assertThat(onlyFinding().advice()).contains("more members");
+        assertThat(onlyFinding().advice()).contains("more consumers");
 
         groups.nowMs += 20 * 60_000;
 
-        assertThat(onlyFinding().cause()).endsWith("the last commit there is up to 20 min old");
+        assertThat(onlyFinding().cause()).endsWith("the last commit was up to 20 min ago");
         assertThat(onlyFinding().command()).isEqualTo("weir group describe g");
     }
 

@@ -15,6 +15,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
+/// Tests the findings of `weir explain partition`. Each test introduces a fault into a healthy
+/// [PartitionScenario].
 class PartitionFindingsTest {
 
     private final PartitionScenario scenario = new PartitionScenario();
@@ -39,7 +41,8 @@ class PartitionFindingsTest {
     @Test
     void reportsHealthyPartition() {
         assertThat(onlyFinding().code()).isEqualTo(FindingCode.HEALTHY);
-        assertThat(onlyFinding().cause()).contains("node 1 leads", "all 3 replicas are in sync");
+        assertThat(onlyFinding().cause())
+                .contains("node 1 is the leader", "all 3 replicas are in sync");
     }
 
     @Test
@@ -51,7 +54,7 @@ class PartitionFindingsTest {
         assertThat(onlyFinding().cause()).contains("node 1", "node 2's is 30 days ahead");
     }
 
-    // ---- nobody leads
+    // ---- Offline partitions
 
     @Test
     void offlinePartitionNeedsOneIsrOrElrMember() {
@@ -65,9 +68,11 @@ class PartitionFindingsTest {
 
         assertThat(finding.nodes()).containsExactly(2, 3);
         assertThat(finding.advice())
-                .startsWith("bring node 2 or 3 back, one is enough")
+                .startsWith("bring node 2 or 3 back (one is enough)")
                 .contains("weir cluster elect-leaders --topic t --partition 0 --unclean");
-        assertThat(finding.command()).as("nobody is to run it by mistake").isEmpty();
+        assertThat(finding.command())
+                .as("an unclean election must not be run by mistake")
+                .isEmpty();
         assertThat(codes())
                 .containsExactly(
                         FindingCode.NO_LEADER_ONE_NEEDED,
@@ -132,7 +137,7 @@ class PartitionFindingsTest {
         assertThat(find(FindingCode.REPLICA_UNUSABLE).nodes()).containsExactly(2);
     }
 
-    // ---- the leader
+    // ---- Leader problems
 
     @Test
     void reportsUnresponsiveLeaderWithCause() {
@@ -168,7 +173,10 @@ class PartitionFindingsTest {
 
         assertThat(finding.nodes()).containsExactly(3);
         assertThat(finding.cause()).contains("offset 116", "node 1");
-        assertThat(finding.advice()).contains("to keep them, stop", "to lose them");
+        assertThat(finding.advice())
+                .contains(
+                        "to keep these records and lose those written since, stop",
+                        "to discard these records");
         assertThat(finding.command())
                 .isEqualTo("weir cluster elect-leaders --topic t --partition 0 --unclean");
     }
@@ -210,7 +218,7 @@ class PartitionFindingsTest {
                 .isEqualTo(Map.of(Measure.OFFSET, 100L, Measure.RECORDS, 10L));
     }
 
-    // ---- what is not committed
+    // ---- Uncommitted records
 
     @Test
     void underMinIsrNamesSettingAndSource() {
@@ -223,7 +231,9 @@ class PartitionFindingsTest {
 
         assertThat(finding.nodes()).containsExactly(2, 3);
         assertThat(finding.cause())
-                .contains("1 of 3 replicas is in sync, min.insync.replicas=2 (cluster) asks for 2");
+                .contains(
+                        "1 of 3 replicas is in sync, but min.insync.replicas=2 (cluster) requires"
+                                + " 2");
         assertThat(finding.settings())
                 .containsExactly(new EffectiveSetting("min.insync.replicas", "2", Source.CLUSTER));
         assertThat(finding.measures()).isEqualTo(Map.of(Measure.REPLICAS_NEEDED, 2L));
@@ -273,7 +283,7 @@ class PartitionFindingsTest {
                                 Measure.DURATION_MS,
                                 2_500L));
         assertThat(onlyFinding().cause())
-                .contains("40 records", "node 3, which is behind, since 2.5 s");
+                .contains("40 records", "node 3, which is lagging; the delay is 2.5 s");
     }
 
     @Test
@@ -289,7 +299,8 @@ class PartitionFindingsTest {
         scenario.highWatermark = 60;
         scenario.replicaAt(3, 100, 60, 2_500);
 
-        assertThat(onlyFinding().cause()).contains("which has them, but not on its disk");
+        assertThat(onlyFinding().cause())
+                .contains("which has appended but not yet flushed the data");
 
         scenario.durability = Durability.REPLICATED;
         assertThat(onlyFinding().code()).isEqualTo(FindingCode.HEALTHY);
@@ -300,7 +311,7 @@ class PartitionFindingsTest {
         scenario.highWatermark = 60;
         scenario.replicaWithoutSession(3, 2_500);
 
-        assertThat(onlyFinding().cause()).contains("which asks for no records");
+        assertThat(onlyFinding().cause()).contains("which is not fetching");
     }
 
     @Test
@@ -315,7 +326,7 @@ class PartitionFindingsTest {
         assertThat(onlyFinding().command()).isEqualTo("weir cluster drain 1");
     }
 
-    // ---- who is not in sync
+    // ---- Out-of-sync replicas
 
     @Test
     void reportsFencedReplica() {
@@ -357,7 +368,8 @@ class PartitionFindingsTest {
         scenario.replicaWithoutSession(3, 12_000);
 
         assertThat(onlyFinding().code()).isEqualTo(FindingCode.REPLICA_WITHOUT_SESSION);
-        assertThat(onlyFinding().cause()).contains("does not follow node 1", "127.0.0.1:9501");
+        assertThat(onlyFinding().cause())
+                .contains("is not replicating from node 1", "127.0.0.1:9501");
     }
 
     @Test

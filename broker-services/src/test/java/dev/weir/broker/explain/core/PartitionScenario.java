@@ -31,8 +31,9 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.UUID;
 
-/// Partition 0 of topic `t` on nodes 1, 2 and 3. Everything is well until a test says otherwise:
-/// node 1 leads, all are in sync and have the 100 records there are.
+/// Builds the [PartitionFacts] of partition `t-0`, which has replicas on nodes 1, 2 and 3. The
+/// partition is healthy until a test changes it: node 1 is the leader, all replicas are in sync,
+/// and the log end offset is 100.
 final class PartitionScenario {
 
     static final UUID TOPIC = new UUID(1, 1);
@@ -83,10 +84,10 @@ final class PartitionScenario {
 
     void removeLeader() {
         leader = OptionalInt.empty();
-        leaderUnavailableCause = Optional.of("there is none");
+        leaderUnavailableCause = Optional.of("the partition has no leader");
     }
 
-    /// What the leader knows of a replica that has everything below an offset, on disk too.
+    /// Adds a replica that has appended and flushed all records below `end`.
     void replicaAt(int node, long end, long lagMs) {
         replicaAt(node, end, end, lagMs);
     }
@@ -102,7 +103,8 @@ final class PartitionScenario {
                         lagMs));
     }
 
-    /// It keeps committed records that the leader lacks.
+    /// Adds a replica that has committed records, from `lackedOffset` onwards, that the leader
+    /// lacks.
     void replicaAhead(int node, long lackedOffset) {
         replicas.add(
                 new ReplicaProgress(

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.Map;
 
+/// Tests the findings of `weir explain record` for each state that an offset can be in.
 class RecordFindingsTest {
 
     private static final OffsetInspection.BatchHeader BATCH =
@@ -47,7 +48,7 @@ class RecordFindingsTest {
         assertThat(onlyFinding(95, STORED).code()).isEqualTo(FindingCode.RECORD_NOT_COMMITTED);
         assertThat(onlyFinding(95, STORED).nodes()).containsExactly(2, 3);
         assertThat(onlyFinding(94, STORED).nodes()).containsExactly(3);
-        assertThat(onlyFinding(94, STORED).cause()).endsWith("it waits for node 3");
+        assertThat(onlyFinding(94, STORED).cause()).endsWith("it is waiting for node 3");
     }
 
     @Test
@@ -84,7 +85,7 @@ class RecordFindingsTest {
         var finding = onlyFinding(3, new OffsetInspection.Removed(10));
 
         assertThat(finding.settings()).isEmpty();
-        assertThat(finding.cause()).contains("changed since");
+        assertThat(finding.cause()).contains("since been changed");
     }
 
     @Test
@@ -124,8 +125,9 @@ class RecordFindingsTest {
     void undecodableBatchIsAttributedToProducer() {
         var finding = onlyFinding(95, new OffsetInspection.Undecodable(BATCH));
 
-        assertThat(finding.cause()).contains("as its producer sent it");
-        assertThat(finding.advice()).isEqualTo("read on from offset " + (BATCH.lastOffset() + 1));
+        assertThat(finding.cause()).contains("as the producer sent it");
+        assertThat(finding.advice())
+                .isEqualTo("resume reading at offset " + (BATCH.lastOffset() + 1));
     }
 
     @Test

@@ -22,6 +22,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 
+/// Tests assignment, offset commits, expiry and coordinator failover for groups whose members use
+/// gRPC streams, through a [GroupFixture].
 class ConsumerGroupTest {
 
     private final GroupFixture groups = new GroupFixture();
@@ -107,7 +109,7 @@ class ConsumerGroupTest {
 
     @Test
     void rejectsCommitFromEarlierOwnership() {
-        // Given a partition that went away and came back
+        // Given a partition that was revoked from a member and later assigned to it again
         groups.createTopic("t", 2);
         long first = groups.join("t");
         long earlier = groups.assignment(first).epoch();
@@ -118,7 +120,7 @@ class ConsumerGroupTest {
         groups.handle(new GroupEvent.Left(second));
         assertThat(groups.partitions(first)).contains(moved);
 
-        // When a commit of the first possession arrives late
+        // When a commit from its first period of ownership arrives late
         groups.commit(first, earlier, moved, 5);
 
         // Then
@@ -159,7 +161,7 @@ class ConsumerGroupTest {
 
     @Test
     void rejoinGetsNoResponseUntilLogCommits() {
-        // Given one that was replaced, and does not know it
+        // Given a coordinator that may have been replaced, so that its appends do not commit
         groups.createTopic("t", 1);
         var memberId = groups.assignment(groups.join("t")).memberId();
         groups.isLogSlow = true;
@@ -173,7 +175,7 @@ class ConsumerGroupTest {
 
     @Test
     void noLogPrefixGivesPartitionTwoOwners() {
-        // Given two members that want to exchange what they have
+        // Given two members that swap their subscriptions
         groups.createTopic("t", 1);
         groups.createTopic("u", 1);
         var first = groups.assignment(groups.join("t")).memberId();
@@ -181,7 +183,7 @@ class ConsumerGroupTest {
         long firstStream = groups.rejoin(first, "u");
         long secondStream = groups.rejoin(second, "t");
 
-        // When both let go before the log has taken what was decided before
+        // When both release their partitions before the log has committed an earlier append
         groups.isLogSlow = true;
         groups.commit(firstStream, 2, partition("t", 0), 5);
         groups.handle(new GroupEvent.Acknowledged(firstStream, 2));
@@ -233,11 +235,11 @@ class ConsumerGroupTest {
         groups.acknowledgeUntilStable();
         var memberId = groups.assignment(own).memberId();
 
-        // Its node coordinated the group, too
+        // The second member's node was also the group's coordinator.
         groups.failOver();
         long again = groups.rejoin(memberId, "t");
         groups.advanceTime(1);
-        assertThat(groups.partitions(again)).as("the node may be there").hasSize(1);
+        assertThat(groups.partitions(again)).as("the node is not fenced yet").hasSize(1);
         groups.fenceNode(1);
         groups.advanceTime(1);
 
@@ -415,7 +417,8 @@ class ConsumerGroupTest {
         assertThat(groups.shard.groups()).isEmpty();
     }
 
-    /// The node's own value is 1,000,000 ms. An empty key means that no founding file had one.
+    /// The node's own setting is 1,000,000 ms. An empty key means that no initial node's
+    /// configuration file set a value.
     @ParameterizedTest
     @CsvSource({
         "initial.offsets.retention.ms, 3000000",

@@ -31,7 +31,8 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.LongFunction;
 
-/// A shard of groups on a log in memory, whose records are committed at once or when told.
+/// Drives a [GroupCoordinatorShard] with a manual clock and an in-memory log. Records are committed
+/// immediately, or by [#commitLog] if `isLogSlow` is set.
 public final class GroupFixture {
 
     static final GroupSettings SETTINGS = new GroupSettings(10_000, 500, 100, 1_000_000);
@@ -43,8 +44,8 @@ public final class GroupFixture {
     GroupCoordinatorShard shard = new GroupCoordinatorShard(SETTINGS);
     boolean isLogSlow;
 
-    /// The next members join through a `Consume` call that this process serves; empty: they join by
-    /// themselves.
+    /// The incarnation of the node whose `Consume` call joins on behalf of the next members, or
+    /// empty if they join directly.
     Optional<UUID> incarnation = Optional.empty();
 
     public long nowMs = 1_000;
@@ -56,7 +57,7 @@ public final class GroupFixture {
         return new GroupTime(nowMs, 1_700_000_000_000L + nowMs);
     }
 
-    /// A topic whose id is made of its name.
+    /// Creates a topic whose ID is derived from its name.
     public void createTopic(String name, int partitions) {
         createTopic(topicId(name), name, partitions);
     }
@@ -83,7 +84,7 @@ public final class GroupFixture {
         apply(shard.onMetadataChanged(image, time()));
     }
 
-    /// A node registers.
+    /// Registers and unfences a node.
     void addNode(int nodeId, UUID incarnation) {
         var registration =
                 new BrokerRegistration(
@@ -102,7 +103,6 @@ public final class GroupFixture {
         apply(shard.onMetadataChanged(image, time()));
     }
 
-    /// A node is gone.
     void fenceNode(int nodeId) {
         image = image.with(List.of(new BrokerFenced(nodeId, 1)));
         apply(shard.onMetadataChanged(image, time()));
@@ -140,9 +140,9 @@ public final class GroupFixture {
         return new TopicIdPartition(topicId(topic), number);
     }
 
-    /// A new member.
+    /// Adds a new member that subscribes to the topics.
     ///
-    /// @return its stream
+    /// @return the ID of the member's stream
     public long join(String... topics) {
         return join("", "", List.of(topics));
     }
@@ -151,12 +151,12 @@ public final class GroupFixture {
         return join("", "", List.of(), pattern);
     }
 
-    /// A member that comes back.
+    /// Reconnects an existing member, and returns the ID of its new stream.
     long rejoin(String memberId, String... topics) {
         return join(memberId, "", List.of(topics));
     }
 
-    /// A static member.
+    /// Adds a static member, and returns the ID of its stream.
     public long joinStatic(String instanceId, String... topics) {
         return join("", instanceId, List.of(topics));
     }
@@ -180,10 +180,11 @@ public final class GroupFixture {
         return stream;
     }
 
-    /// A member without a stream asks.
+    /// Sends a heartbeat for a member that has no stream (KIP-848).
     ///
-    /// @param owned what it says that it reads; `null` if that has not changed
-    /// @return the answer, or `null` while there is none
+    /// @param owned the partitions that the member reports as owned, or `null` if they are
+    ///   unchanged
+    /// @return the response, or `null` if there is none yet
     GroupEffect heartbeat(
             String memberId,
             long epoch,
@@ -218,7 +219,7 @@ public final class GroupFixture {
         return responseTo(callId);
     }
 
-    /// Somebody without a stream says how far the group got in a partition.
+    /// Commits an offset without a stream, and returns the response.
     GroupEffect commitOffset(
             ClassicRequest.MemberIdentity identity, TopicIdPartition partition, long offset) {
         long callId = ++lastCallId;
@@ -229,7 +230,7 @@ public final class GroupFixture {
         return responseTo(callId);
     }
 
-    /// Something about the group as a whole.
+    /// Handles the event that `eventFactory` creates for a new call ID, and returns the response.
     GroupEffect request(LongFunction<GroupEvent> eventFactory) {
         long callId = ++lastCallId;
         handle(eventFactory.apply(callId));
@@ -240,7 +241,7 @@ public final class GroupFixture {
         return effectsFor(callId).stream().findFirst().orElse(null);
     }
 
-    /// The group as it is shown.
+    /// Returns a snapshot of the group.
     public GroupSnapshot snapshot() {
         return shard.groups().getFirst();
     }
@@ -275,7 +276,7 @@ public final class GroupFixture {
         apply(shard.tick(time()));
     }
 
-    /// Every member acknowledges what it was told last, until nobody is told anything new.
+    /// Acknowledges each member's latest assignment until no more effects are produced.
     public void acknowledgeUntilStable() {
         int before;
         do {
@@ -292,7 +293,7 @@ public final class GroupFixture {
     public GroupEffect.Assigned assignment(long stream) {
         var last = lastAssignment(stream);
         if (last == null) {
-            throw new AssertionError("stream " + stream + " was told nothing: " + effects);
+            throw new AssertionError("stream " + stream + " received no assignment: " + effects);
         }
         return last;
     }
@@ -312,12 +313,12 @@ public final class GroupFixture {
                 .toList();
     }
 
-    /// What was said to a stream or call, in order.
+    /// Returns the effects that were addressed to a stream or call, in order.
     List<GroupEffect> effectsFor(long number) {
         return effects.stream().filter(effect -> effect.recipient() == number).toList();
     }
 
-    /// Another node reads the log and goes on.
+    /// Simulates a coordinator failover by replaying the log into a new shard.
     void failOver() {
         shard = new GroupCoordinatorShard(SETTINGS);
         pendingAppends = 0;
@@ -325,7 +326,7 @@ public final class GroupFixture {
         apply(shard.onLoaded(image, time()));
     }
 
-    /// The log commits what it was given.
+    /// Commits all pending appends.
     void commitLog() {
         while (pendingAppends > 0) {
             pendingAppends--;

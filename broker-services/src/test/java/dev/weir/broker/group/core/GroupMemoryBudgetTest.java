@@ -21,6 +21,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
+/// Tests how the group coordinator accounts for memory and rejects requests when its
+/// [GroupMemoryBudget] is exhausted.
 class GroupMemoryBudgetTest {
 
     private static final long LIMIT_BYTES = 100_000;
@@ -73,7 +75,7 @@ class GroupMemoryBudgetTest {
 
     @Test
     void rejectsClassicMetadataByItsParsedSize() {
-        // 2,000 empty topic names.
+        // The metadata lists 2,000 empty topic names.
         var metadata = OpaqueBytes.of(ByteBuffer.allocate(4_006).putInt(2, 2_000).array());
         var member =
                 new ClassicMember(

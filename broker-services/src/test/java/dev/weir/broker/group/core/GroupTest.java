@@ -24,7 +24,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Groups of both kinds, and of none.
+/// Tests behavior that spans the group protocols: switching between the classic and consumer
+/// protocols, commits by non-members, and group expiry.
 class GroupTest {
 
     private static final ClassicRequest.MemberIdentity NON_MEMBER =
@@ -68,9 +69,9 @@ class GroupTest {
                 .put(name);
     }
 
-    /// A classic group of one, which has its part.
+    /// Creates a stable classic group with one member, which is assigned `t-1`.
     ///
-    /// @return the member
+    /// @return the member's identity
     private ClassicRequest.MemberIdentity joinClassic() {
         long call = 1_000;
         groups.handle(

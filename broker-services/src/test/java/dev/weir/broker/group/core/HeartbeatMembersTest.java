@@ -16,7 +16,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 
-/// Members without streams.
+/// Tests group members that use heartbeat requests (KIP-848) instead of a gRPC stream.
 class HeartbeatMembersTest {
 
     private final GroupFixture groups = new GroupFixture();
@@ -57,7 +57,7 @@ class HeartbeatMembersTest {
         var fewer = groups.heartbeat("a", 1, null, "t");
         assertThat(partitions(fewer)).hasSize(1);
 
-        // It still reads both, and says so
+        // Member a still reports both partitions as owned.
         groups.heartbeat("a", 2, List.of(partition("t", 0), partition("t", 1)), "t");
         assertThat(partitions(groups.heartbeat("b", 0, List.of(), "t"))).isEmpty();
 
@@ -119,7 +119,7 @@ class HeartbeatMembersTest {
                                 new ClassicRequest.MemberIdentity("a", "", 1),
                                 partition("t", 0),
                                 3))
-                .extracting("why")
+                .extracting("error")
                 .isEqualTo(Optional.of(ClassicGroupError.UNKNOWN_MEMBER));
     }
 

@@ -8,7 +8,8 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.UUID;
 
-/// Which partitions are younger than their group: those are read from their first record.
+/// Tests which partitions are marked as created after the group subscribed. Consumers read those
+/// partitions from the first record.
 class InitialPartitionTrackerTest {
 
     private final GroupFixture fixture = new GroupFixture();
@@ -83,7 +84,7 @@ class InitialPartitionTrackerTest {
         fixture.createTopic("a2", 1);
         fixture.failOver();
         long named = fixture.join("a2", "a1");
-        // The first member does not come back.
+        // The first member does not reconnect.
         fixture.advanceTime(GroupFixture.SETTINGS.sessionTimeoutMs());
 
         assertThat(fixture.assignment(named).partitions())

@@ -25,6 +25,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 
+/// Tests the assignment strategies of [TargetAssignmentBuilder] with fixed and random
+/// subscriptions.
 class TargetAssignmentBuilderTest {
 
     private final GroupFixture topics = new GroupFixture();
@@ -37,7 +39,7 @@ class TargetAssignmentBuilderTest {
             topics.createTopic("t" + i, 1 + random.nextInt(9));
         }
         for (int round = 0; round < 300; round++) {
-            // Given members with any subscriptions and possessions
+            // Given members with random subscriptions and owned partitions
             var members = new ArrayList<MemberState>();
             var wanted = new HashSet<String>();
             var free = allPartitions();

@@ -45,8 +45,9 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/// Builds the facts of a cluster of three voters with one partition, `t-0`. It is healthy until a
-/// test changes something: node 1 is the controller, leads the partition and evaluates.
+/// Builds the [ClusterFacts] of a cluster with three voters and one partition, `t-0`. The cluster
+/// is healthy until a test changes it. Node 1 is the controller, leads the partition and evaluates
+/// the health.
 final class ClusterFactsBuilder {
 
     static final TopicIdPartition PARTITION = new TopicIdPartition(new UUID(1, 1), 0);
@@ -98,7 +99,7 @@ final class ClusterFactsBuilder {
         return nodes.get(id - 1);
     }
 
-    /// Makes a node one that has stopped and was fenced.
+    /// Marks a node as stopped and fenced, and removes it from the ISR.
     void down(int id, long sinceMs) {
         node(id).isFenced = true;
         node(id).responds = false;
@@ -106,7 +107,7 @@ final class ClusterFactsBuilder {
         isr = isr.stream().filter(each -> each != id).toList();
     }
 
-    /// Adds a group that has committed an offset of its own, where a record of the given age is.
+    /// Adds a group with a distinct committed offset whose record is `lagMs` old.
     void group(String name, int members, boolean isSubscribed, long lagMs, long idleMs) {
         long offset = lagMs == 0 ? END_OFFSET : groups.size();
         recordTimes.put(new RecordPosition(PARTITION, offset), NOW_MS - lagMs);

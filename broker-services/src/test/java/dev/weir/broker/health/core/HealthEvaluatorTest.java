@@ -20,6 +20,8 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 
+/// Tests the status, findings and [StopAdvice] that result from each kind of fault. Each test
+/// introduces faults into a healthy [ClusterFactsBuilder].
 class HealthEvaluatorTest {
 
     private static final long MINUTE_MS = 60_000;
@@ -54,7 +56,7 @@ class HealthEvaluatorTest {
 
         assertThat(health.status()).isEqualTo(Status.HEALTHY);
         assertThat(health.isReady()).isTrue();
-        assertThat(health.title()).isEqualTo("All is well.");
+        assertThat(health.title()).isEqualTo("The cluster is healthy.");
         assertThat(health.findings()).isEmpty();
         assertThat(health.quorum().orElseThrow().spareVoters()).isOne();
         assertThat(health.counts()).contains(new ClusterHealth.Counts(0, 0, 0, 0));
@@ -66,8 +68,9 @@ class HealthEvaluatorTest {
         cluster.down(3, 5_000);
 
         var finding = onlyFinding(HealthCode.NODE_DOWN, Status.DEGRADED, false);
-        assertThat(health().title()).isEqualTo("Writes and reads go on. One thing needs you.");
-        assertThat(finding.title()).isEqualTo("Node 3 is not heard");
+        assertThat(health().title())
+                .isEqualTo("Writes and reads are working. One problem requires action.");
+        assertThat(finding.title()).isEqualTo("Node 3 is fenced (down or unreachable)");
         assertThat(finding.detail()).contains("2 of 3 voters are available");
         assertThat(finding.sinceMs()).isEqualTo(5_000);
     }
@@ -116,7 +119,9 @@ class HealthEvaluatorTest {
         assertThat(health.findings())
                 .extracting(ClusterFinding::code)
                 .containsExactly(HealthCode.NO_CONTROLLER, HealthCode.NODE_UNREACHABLE);
-        assertThat(health.detail()).contains("unknown", "node 1 responded").doesNotContain("serve");
+        assertThat(health.detail())
+                .contains("unknown", "node 1 responded")
+                .doesNotContain("serving");
         assertThat(health.quorum()).isEmpty();
         assertThat(health.counts()).isEmpty();
         assertThat(health.lag()).isEmpty();
@@ -176,7 +181,7 @@ class HealthEvaluatorTest {
 
             var finding = onlyFinding(HealthCode.NODE_UNREACHABLE, Status.DEGRADED, false);
             assertThat(finding.title())
-                    .isEqualTo("Node 3 does not answer nodes 1 and 2 at 127.0.0.1:9402");
+                    .isEqualTo("Node 3 does not respond to nodes 1 and 2 at 127.0.0.1:9402");
             assertThat(finding.detail()).contains("loopback");
         }
     }
@@ -186,7 +191,7 @@ class HealthEvaluatorTest {
         cannotReach(2, 3, Listener.INTERNAL);
 
         assertThat(onlyFinding(HealthCode.NODE_UNREACHABLE, Status.DEGRADED, false).title())
-                .isEqualTo("Node 3 does not answer node 2 at 10.0.0.3:9402");
+                .isEqualTo("Node 3 does not respond to node 2 at 10.0.0.3:9402");
         assertThat(health().title()).startsWith("Some writes or reads may fail.");
     }
 
@@ -233,7 +238,7 @@ class HealthEvaluatorTest {
                         onlyFinding(HealthCode.HIGH_WATERMARK_STALLED, Status.UNHEALTHY, false)
                                 .command())
                 .isEqualTo("weir explain partition t 0");
-        assertThat(health().title()).contains("t-0").doesNotContain("go on");
+        assertThat(health().title()).contains("t-0").doesNotContain("are working");
     }
 
     @Test
@@ -323,16 +328,16 @@ class HealthEvaluatorTest {
         cluster.isr = List.of(1, 2);
 
         var finding = onlyFinding(HealthCode.PARTITIONS_UNDER_REPLICATED, Status.DEGRADED, false);
-        assertThat(health().title()).contains("mends itself");
+        assertThat(health().title()).contains("resolve automatically");
         assertThat(finding.actionRequired()).isFalse();
         assertThat(finding.title()).isEqualTo("t-0 has 2 of 3 replicas in sync");
-        assertThat(finding.detail()).startsWith("Node 3 catches up");
+        assertThat(finding.detail()).startsWith("Node 3 is catching up");
         assertThat(stopAdvice(3).safeToStop()).isTrue();
         assertThat(stopAdvice(1))
                 .isEqualTo(
                         new StopAdvice(
                                 false,
-                                "t-0 needs it until node 3 has caught up: writes want 2 of its 3"
+                                "t-0 needs it until node 3 has caught up: writes require 2 of its 3"
                                         + " replicas"));
     }
 
@@ -340,10 +345,10 @@ class HealthEvaluatorTest {
     void listsRejectedWritesFirst() {
         cluster.down(2, 5_000);
         cluster.down(3, 5_100);
-        // Its quorum member still runs.
+        // Node 2 is fenced as a broker, but is still running as a voter.
         cluster.node(2).responds = true;
 
-        assertThat(health().title()).isEqualTo("1 partition takes no writes.");
+        assertThat(health().title()).isEqualTo("1 partition rejects writes with acks=all.");
         assertThat(health().counts()).contains(new ClusterHealth.Counts(0, 1, 1, 2));
         assertThat(health().findings().getFirst().severity()).isEqualTo(Severity.BROKEN);
         assertThat(health().findings().getLast().detail()).contains("at the same time");
@@ -366,7 +371,7 @@ class HealthEvaluatorTest {
 
         cluster.lagGrows("billing");
         assertThat(onlyFinding(HealthCode.GROUP_LAGGING, Status.DEGRADED, true).title())
-                .isEqualTo("billing is 8 min behind in t, and falls further back");
+                .isEqualTo("Group billing is 8 min behind in t, and its lag is growing");
         assertThat(health().lag()).contains(new ClusterHealth.Lag(8 * MINUTE_MS, 1));
     }
 
@@ -396,7 +401,7 @@ class HealthEvaluatorTest {
         cluster.group("billing", 0, false, DAY_MS, DAY_MS);
 
         assertThat(health().status()).isEqualTo(Status.HEALTHY);
-        assertThat(health().detail()).endsWith("Groups with unread records and no members: 1.");
+        assertThat(health().detail()).endsWith("Groups with lag and no members: 1.");
     }
 
     @Test

@@ -28,6 +28,8 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.UUID;
 
+/// Tests registration, heartbeats, fencing and fault reports in the [BrokerLifecycle] state
+/// machine, through a [LifecycleFixture].
 class BrokerLifecycleTest {
 
     private static final TopicIdPartition PARTITION = new TopicIdPartition(TOPIC, 0);
@@ -150,7 +152,7 @@ class BrokerLifecycleTest {
         var report = call(script.handle(new LifecycleEvent.DirectoryFailed(DIRECTORY)));
         assertThat(script.isIdle()).isFalse();
         script.rejected(report.callId(), CommandRejection.Code.BUSY);
-        assertThat(script.isIdle()).as("it is made again").isFalse();
+        assertThat(script.isIdle()).as("a retry is pending").isFalse();
 
         var again = call(script.advanceTime(50));
         script.rejected(again.callId(), CommandRejection.Code.UNKNOWN_BROKER);
@@ -176,7 +178,7 @@ class BrokerLifecycleTest {
 
         script.apply(new BrokerFenced(NODE, script.registrationNumber(NODE)));
         assertThat(script.applyImage()).contains(new LifecycleEffect.LivenessChanged(false));
-        // It keeps beating: the controller takes it back by itself.
+        // A fenced broker keeps sending heartbeats, so that the controller can unfence it.
         assertThat(of(LifecycleEffect.SendHeartbeat.class, script.advanceTime(600))).hasSize(2);
     }
 
@@ -238,7 +240,7 @@ class BrokerLifecycleTest {
         script.committed(report.callId(), new CommandResult.Done());
         assertThat(of(LifecycleEffect.ReadLogEnds.class, script.advanceTime(2_900))).isEmpty();
 
-        // Another controller knows nothing of it.
+        // A new controller does not have the earlier report.
         script.newController();
         assertThat(of(LifecycleEffect.ReadLogEnds.class, script.applyImage())).hasSize(1);
         script.handle(new LifecycleEvent.LogEndsRead(new TreeMap<>()));
@@ -328,7 +330,8 @@ class BrokerLifecycleTest {
         assertThat(call(script.advanceTime(50)).command()).isEqualTo(report(2, PARTITION));
     }
 
-    /// It had taken the report before this node heard that it leads.
+    /// The new controller may have accepted the earlier report before this node learned of the
+    /// controller change.
     @Test
     void sendsEmptyFaultReportToNewController() {
         script.join();

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.UUID;
 
+/// Tests when a controlled shutdown retries its request to the controller and when it completes.
 class ControlledShutdownRequesterTest {
 
     private final LifecycleFixture script = new LifecycleFixture();

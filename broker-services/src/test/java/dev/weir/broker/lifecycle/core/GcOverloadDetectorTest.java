@@ -9,6 +9,8 @@ import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
 
+/// Tests the thresholds and recovery times of [GcOverloadDetector] with simulated garbage
+/// collection pauses.
 class GcOverloadDetectorTest {
 
     private long nowMs = -5_000;
@@ -67,7 +69,7 @@ class GcOverloadDetectorTest {
             recoverySeconds.add(secondsToRecover());
         }
 
-        // The share needs 8 s to fall below 20 %.
+        // Each recovery time includes the 8 s that the pause percentage needs to fall below 20%.
         assertThat(recoverySeconds).containsExactly(38, 68, 128, 248, 488, 488);
     }
 

@@ -24,7 +24,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 
-/// A broker's life, driven step by step, and the metadata that it sees.
+/// Drives a [BrokerLifecycle] one event at a time, with a manual clock and a metadata image that
+/// the test controls.
 final class LifecycleFixture {
 
     static final int NODE = 2;
@@ -64,7 +65,7 @@ final class LifecycleFixture {
         return lifecycle.handle(event, nowMs);
     }
 
-    /// Lets time pass, tick by tick.
+    /// Advances the clock with a tick every 25 ms, and returns the effects.
     List<LifecycleEffect> advanceTime(long ms) {
         var effects = new ArrayList<LifecycleEffect>();
         for (long until = nowMs + ms; nowMs < until; ) {
@@ -74,7 +75,8 @@ final class LifecycleFixture {
         return effects;
     }
 
-    /// Lets time pass, with a tick only when the lifecycle says that it needs one.
+    /// Advances the clock with ticks only at the times that the lifecycle requests, and returns the
+    /// effects.
     List<LifecycleEffect> advanceTimeWhileIdle(long ms) {
         var effects = new ArrayList<LifecycleEffect>();
         var until = nowMs + ms;
@@ -88,7 +90,7 @@ final class LifecycleFixture {
         return effects;
     }
 
-    /// Whether time brings nothing but the next heartbeat.
+    /// Returns whether the lifecycle needs no tick before its next heartbeat.
     boolean isIdle() {
         return lifecycle.idleUntilMs().isPresent();
     }
@@ -113,10 +115,12 @@ final class LifecycleFixture {
 
     List<LifecycleEffect> unknown(long callId) {
         return handle(
-                new LifecycleEvent.CallCompleted(callId, new CommandOutcome.Unknown("no answer")));
+                new LifecycleEvent.CallCompleted(
+                        callId, new CommandOutcome.Unknown("no response")));
     }
 
-    /// Up to the accepted registration, which the image shows; nothing is followed yet.
+    /// Starts the lifecycle and completes its registration. The registration is in the metadata
+    /// image, but the broker has not applied that image yet.
     List<LifecycleEffect> register() {
         var query = call(start());
         var registering = call(committed(query.callId(), new CommandResult.CurrentRegistration(0)));
@@ -124,7 +128,7 @@ final class LifecycleFixture {
         return committed(registering.callId(), new CommandResult.Registered(1));
     }
 
-    /// Up to a live broker that follows.
+    /// Registers and unfences the broker, and applies the metadata image.
     void join() {
         register();
         applyImage();
@@ -174,7 +178,7 @@ final class LifecycleFixture {
                         1));
     }
 
-    /// A topic of one partition, replicas on this node and node 1.
+    /// Creates a topic with one partition, which has replicas on this node and node 1.
     void topic(List<Integer> isr, List<Integer> recovering, OptionalInt leader) {
         apply(
                 new TopicCreated(TOPIC, "t"),
@@ -194,7 +198,7 @@ final class LifecycleFixture {
                                 DeletionBoundary.NONE)));
     }
 
-    /// The one call among effects.
+    /// Returns the first controller call among the effects.
     static LifecycleEffect.CallController call(List<LifecycleEffect> effects) {
         return of(LifecycleEffect.CallController.class, effects).getFirst();
     }

@@ -29,6 +29,8 @@ import java.util.OptionalInt;
 import java.util.TreeSet;
 import java.util.UUID;
 
+/// Tests how the broker lifecycle queues ISR proposals and fsync confirmations and sends them to
+/// the controller.
 class PartitionRequestQueueTest {
 
     private static final UUID OTHER = new UUID(5, 5);
@@ -55,7 +57,7 @@ class PartitionRequestQueueTest {
                                 List.of(
                                         new IsrMember(NODE, INCARNATION),
                                         new IsrMember(1, OTHER))));
-        // A repeated one says the same, to the byte.
+        // A retried proposal results in an identical command.
         script.unknown(call.callId());
         assertThat(call(propose(0, 1)).command()).isEqualTo(call.command());
     }

@@ -14,6 +14,8 @@ import java.util.concurrent.FutureTask;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
+/// Tests that [BoundedPattern] accepts ordinary regular expressions and rejects those that would
+/// need too much time, memory or stack.
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class BoundedPatternTest {
 

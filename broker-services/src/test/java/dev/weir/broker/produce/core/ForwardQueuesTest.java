@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
+/// Tests how [ForwardQueues] tracks active queues and removes idle ones.
 class ForwardQueuesTest {
 
     private static final long NOW_MS = 50_000;

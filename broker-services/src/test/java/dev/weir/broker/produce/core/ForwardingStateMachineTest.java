@@ -15,8 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/// The order of forwarded batches, an event at a time. How it looks from outside is in
-/// `ForwardedProduceTest`; what leaders may do meanwhile, in the simulator.
+/// Tests the ordering of forwarded produce batches, one event at a time. `ForwardedProduceTest`
+/// covers forwarding end to end, and the simulator covers concurrent leader changes.
 class ForwardingStateMachineTest {
 
     private static final ProduceReceipt RECEIPT =

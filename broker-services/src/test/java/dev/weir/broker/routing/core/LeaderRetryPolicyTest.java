@@ -7,6 +7,7 @@ import dev.weir.broker.routing.core.LeaderRetryPolicy.Step;
 
 import org.junit.jupiter.api.Test;
 
+/// Tests when [LeaderRetryPolicy] sends a request to a partition's leader, waits or gives up.
 class LeaderRetryPolicyTest {
 
     private static final Leadership NO_LEADER = new Leadership.NoLeader(3);
@@ -80,7 +81,7 @@ class LeaderRetryPolicyTest {
 
         assertThat(policy.next(NO_LEADER, 200)).isEqualTo(leaderCheckWait());
         assertThat(policy.next(leader(1, 5), 400))
-                .as("it knows itself")
+                .as("the same node in a new epoch keeps the request")
                 .isEqualTo(leaderCheckWait());
         assertThat(policy.next(leader(2, 6), 600)).isEqualTo(send(2, 6));
     }

@@ -18,6 +18,7 @@ import java.util.OptionalLong;
 import java.util.TreeSet;
 import java.util.UUID;
 
+/// Tests how [GroupLag] computes a group's lag from its committed offsets and the log bounds.
 class GroupLagTest {
 
     private static final UUID TOPIC = new UUID(1, 1);

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.OptionalLong;
 
+/// Tests how [LagTrend] samples a group's lag and detects that it is growing.
 class LagTrendTest {
 
     private static final long HALF_A_MINUTE_MS = 30_000;

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
+/// Tests how [ReplicaFaultTracker] and [RequestFailureTracker] measure the duration of a fault.
 class SymptomTrackersTest {
 
     private static final TopicIdPartition FIRST = new TopicIdPartition(new UUID(1, 1), 0);

@@ -7,24 +7,26 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// One classic group: members that come together and share work by themselves.
+/// The state machine of one group that uses Kafka's classic rebalance protocol, in which one of the
+/// members computes the assignment.
 ///
 /// ```
-///   EMPTY ─ join ─▶ GATHERING ─ all are here ─▶ ASSIGNING ─ the leader has assigned ─▶ STABLE
-///                       ▲                           │                                    │
-///                       └───── somebody comes, goes, or is another than before ──────────┘
+/// EMPTY ─ join ─▶ PREPARING_REBALANCE ─ all joined ─▶ COMPLETING_REBALANCE ─ assigned ─▶ STABLE
+///                         ▲                                    │                           │
+///                         └──── a member joins, leaves or changes its metadata ────────────┘
 /// ```
 ///
-/// Every gathering ends in a new generation. Members hear of it when they next ask for anything,
-/// stop their work, and join again.
+/// Every rebalance produces a new generation. Members learn of a rebalance from the response to
+/// their next request, stop their work, and rejoin.
 ///
-/// **Invariant:** who is not in the present generation commits nothing, and nobody hears of its
-/// part of the work before everybody's is written down.
+/// **Invariant:** only members of the current generation can commit offsets, and no member receives
+/// its assignment before all assignments are persisted.
 ///
-/// **Ownership:** not thread-safe; the group's shard drives it.
+/// Not thread-safe: driven by the group's shard.
 public final class ClassicGroup {
 
-    /// The leader is told of everybody at once.
+    /// The limit on the total size of all members, because the leader receives them in one
+    /// response.
     private static final long MAX_GROUP_BYTES = 64L * 1024 * 1024;
 
     private final ClassicGroupSettings settings;
@@ -39,29 +41,29 @@ public final class ClassicGroup {
         this.pendingIds = rebalance.pendingIds();
     }
 
-    /// Takes a member in that an earlier coordinator wrote down.
+    /// Restores a member from the log.
     public void replay(ClassicMember member) {
         rebalance.replay(member);
     }
 
-    /// An earlier coordinator removed a member.
+    /// Replays the removal of a member.
     public void replayRemoved(String memberId) {
         rebalance.replayRemoved(memberId);
     }
 
-    /// Takes the generation in that an earlier coordinator wrote down.
+    /// Restores the generation from the log.
     public void replay(Generation last) {
         rebalance.replay(last);
     }
 
-    /// Begins to coordinate after a replay.
+    /// Starts coordinating the group after the log has been replayed.
     ///
-    /// @param nowMs monotonic
+    /// @param nowMs the monotonic time
     public void onLoaded(long nowMs) {
         rebalance.resume(nowMs);
     }
 
-    /// Whether nobody is here, or on the way in.
+    /// Returns whether the group has neither members nor pending member ids.
     public boolean isEmpty() {
         return sessions.isEmpty() && pendingIds.isEmpty();
     }
@@ -71,17 +73,17 @@ public final class ClassicGroup {
         return !sessions.isEmpty();
     }
 
-    /// Whether there is nothing to remember either.
+    /// Returns whether the group is empty and has no generation to retain.
     public boolean hasNoState() {
         return isEmpty() && rebalance.generation().equals(Generation.NONE);
     }
 
-    /// Forgets that there ever were members. Only while there are none.
+    /// Deletes the generation. Must be called only while the group has no members.
     public void clearGeneration(ClassicGroupOutput output) {
         rebalance.clearGeneration(output);
     }
 
-    /// The group as it is now.
+    /// Returns a snapshot of the group's current state.
     public ClassicGroupSnapshot snapshot() {
         return new ClassicGroupSnapshot(
                 rebalance.state(),
@@ -90,7 +92,7 @@ public final class ClassicGroup {
                 sessions.all().stream().map(rebalance::memberSnapshot).toList());
     }
 
-    /// The estimated heap of the members and the generation, in bytes.
+    /// Returns the estimated heap size of the members and the generation, in bytes.
     public long heapBytes() {
         return sessions.heapBytes()
                 + (long) pendingIds.size() * ClassicHeapSizes.PENDING_ID_BYTES
@@ -125,9 +127,9 @@ public final class ClassicGroup {
         return bytes;
     }
 
-    /// Reacts to a question.
+    /// Handles a request and passes the resulting records and responses to `output`.
     ///
-    /// @param nowMs monotonic
+    /// @param nowMs the monotonic time
     public void handle(ClassicRequest event, long nowMs, ClassicGroupOutput output) {
         switch (event) {
             case ClassicRequest.Join request -> join(request, nowMs, output);
@@ -141,19 +143,21 @@ public final class ClassicGroup {
         }
     }
 
-    /// Time has passed.
+    /// Applies the session and rebalance timeouts that have expired.
     ///
-    /// @param nowMs monotonic
+    /// @param nowMs the monotonic time
     public void expire(long nowMs, ClassicGroupOutput output) {
         rebalance.expire(nowMs, output);
     }
 
-    /// When [#expire] next finds something to do, monotonic; [Long#MAX_VALUE] if never.
+    /// Returns the monotonic time at which [#expire] next has work to do, or [Long#MAX_VALUE] if
+    /// never.
     public long deadlineMs() {
         return rebalance.deadlineMs();
     }
 
-    /// Why a member may not commit how far it got; empty if it may. To commit is a sign of life.
+    /// Returns the error that prevents a member from committing offsets, or empty if it may commit.
+    /// A valid commit also counts as a heartbeat.
     public Optional<ClassicGroupError> validateCommit(
             ClassicRequest.MemberIdentity identity, ClassicGroupOutput output) {
         var error = validateGeneration(identity);
@@ -249,12 +253,13 @@ public final class ClassicGroup {
         boolean isRetry =
                 switch (rebalance.state()) {
                     case COMPLETING_REBALANCE -> isSame;
-                    // A leader that asks again has seen that there is other work.
+                    // A leader rejoins to trigger a rebalance, because the work to assign has
+                    // changed.
                     case STABLE -> isSame && !rebalance.isLeader(session);
                     case EMPTY, PREPARING_REBALANCE -> false;
                 };
         if (isRetry) {
-            // The answer was, that is.
+            // The previous response was lost, so send it again.
             rebalance.respond(session, request.callId(), rebalance.joinResponse(session), output);
             return;
         }
@@ -263,8 +268,8 @@ public final class ClassicGroup {
         rebalance.awaitJoin(session, request, nowMs, output);
     }
 
-    /// A static member is back, as another process. Its part of the work is still its own, unless
-    /// the group has to go another way because of it.
+    /// Replaces a static member that has restarted (KIP-345). It keeps its assignment without a
+    /// rebalance if the group is stable and the selected protocol does not change.
     private void replaceStaticMember(
             ClassicMemberSession session,
             ClassicRequest.Join request,
@@ -282,7 +287,8 @@ public final class ClassicGroup {
         }
         var response = rebalance.joinResponse(session);
         if (isLeader) {
-            // Who cannot be told to leave the assignment alone must not believe that it leads.
+            // A client that cannot be told to skip the assignment must not believe that it is the
+            // leader.
             response =
                     request.supportsSkipAssignment()
                             ? response.withSkipAssignment()
@@ -406,7 +412,7 @@ public final class ClassicGroup {
         }
     }
 
-    /// Why somebody is not heard who says to be in the present generation.
+    /// Returns an error unless `identity` is a member of the current generation.
     private Optional<ClassicGroupError> validateGeneration(ClassicRequest.MemberIdentity identity) {
         return validateMember(identity)
                 .or(
@@ -416,7 +422,7 @@ public final class ClassicGroup {
                                         : Optional.of(ClassicGroupError.ILLEGAL_GENERATION));
     }
 
-    /// Why somebody is not who it says.
+    /// Returns an error if the member is unknown or another member holds its instance id.
     private Optional<ClassicGroupError> validateMember(ClassicRequest.MemberIdentity identity) {
         if (!identity.instanceId().isEmpty()) {
             var holder = sessions.findByInstanceId(identity.instanceId());

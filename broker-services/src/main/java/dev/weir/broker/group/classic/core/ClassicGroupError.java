@@ -1,32 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.classic.core;
 
-/// Why a member of a classic group does not get what it asked for.
+/// The reasons for rejecting a request to a classic group or an offset commit.
 public enum ClassicGroupError {
-    /// No such member: it left, was silent for too long, or never was. It joins without its id.
+    /// The member left, timed out or never existed. It must rejoin without a member id.
     UNKNOWN_MEMBER,
-    /// Another member has come under the same instance id. This one stops.
+    /// Another member has joined with the same instance id. This member must stop.
     FENCED_INSTANCE_ID,
-    /// The member's generation is over. It joins again.
+    /// The member's generation is not the current one. It must rejoin.
     ILLEGAL_GENERATION,
-    /// The members come together anew. It joins again.
+    /// The group is rebalancing. The member must rejoin.
     REBALANCE_IN_PROGRESS,
-    /// It knows no protocol that all others do, or is another kind of program.
+    /// The member has no protocol in common with the other members, or has a different protocol
+    /// type.
     INCONSISTENT_GROUP_PROTOCOL,
-    /// The group has as many members, or as much data of them, as it may.
+    /// The group has reached its limit on the number or total size of members.
     GROUP_FULL,
     /// The node's memory for groups is used up.
     COORDINATOR_FULL,
-    /// What it says about itself, or the share of a member, is larger than what can be written
-    /// down.
+    /// A member's metadata or assignment is too large to be stored in one record.
     TOO_LARGE,
-    /// The cluster assigns this group's partitions, as long as it has members.
+    /// The group has members that use server-side assignment.
     WRONG_GROUP_TYPE,
 
     /// A commit names a generation, but the group does not exist.
     UNKNOWN_GROUP,
     /// A member of the consumer protocol committed with a request that has no member epoch.
     MEMBER_EPOCH_REQUIRED,
-    /// This node does not coordinate the group, or no longer. Whoever asked looks for it anew.
+    /// This node is not, or is no longer, the group's coordinator. The client must look it up
+    /// again.
     NOT_COORDINATOR
 }

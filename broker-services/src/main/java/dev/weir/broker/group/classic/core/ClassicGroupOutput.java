@@ -3,24 +3,24 @@ package dev.weir.broker.group.classic.core;
 
 import java.util.function.LongConsumer;
 
-/// Takes what a [ClassicGroup] decides. What is said is said once all that was written before is
-/// committed.
+/// Collects the records to write and the responses to send that a [ClassicGroup] produces. A
+/// response is sent only after all records written before it are committed.
 public interface ClassicGroupOutput {
 
-    /// Writes a member down, whole.
+    /// Persists the complete state of a member.
     void save(ClassicMember member);
 
-    /// A member is none any more.
+    /// Persists the removal of a member.
     void remove(String memberId);
 
-    /// Writes the group's generation down. Stands behind its members.
+    /// Persists the group's generation. It is written after the records of its members.
     void save(Generation generation);
 
-    /// Answers a question.
+    /// Responds to a request.
     void respond(long callId, ClassicResponse response);
 
-    /// Does something when all that was said until now is on its way.
+    /// Runs `task` once all responses so far have been released for sending.
     ///
-    /// @param task hears when that is, monotonic, in milliseconds
+    /// @param task receives the monotonic time at that point, in milliseconds
     void afterCommit(LongConsumer task);
 }

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.classic.core;
 
-/// Times and bounds of classic groups.
+/// The timeouts and size limit of groups that use the classic rebalance protocol.
 ///
-/// @param initialRebalanceDelayMs how long an empty group waits for others after each that comes
-/// @param pendingMemberTimeoutMs how long others wait for a new member that was given its id
-/// @param maxMembers members of a group
+/// @param initialRebalanceDelayMs how long the first rebalance of an empty group waits for more
+///   members after each join
+/// @param pendingMemberTimeoutMs how long a rebalance waits for a new member to rejoin with the id
+///   that it was given
+/// @param maxMembers the maximum number of members in a group
 public record ClassicGroupSettings(
         int initialRebalanceDelayMs, int pendingMemberTimeoutMs, int maxMembers) {
 

@@ -7,41 +7,43 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 
-/// A classic group at one moment, for those who look at it.
+/// An immutable view of a classic group's state and members, used to describe the group.
 ///
-/// @param protocolType what kind of programs the members are, or were
-/// @param generation the last one; a gathering ends in the next
-/// @param members in the order in which they came
+/// @param protocolType the protocol type of the current or former members, such as `consumer`
+/// @param generation the latest generation; a rebalance in progress produces the next one
+/// @param members the members, in join order
 public record ClassicGroupSnapshot(
         ClassicGroupState state, String protocolType, Generation generation, List<Member> members) {
 
-    /// One member.
+    /// A member and its progress in the current rebalance.
     ///
-    /// @param isAwaited whether the others wait for it, to come together or to take its part
-    /// @param removedAtMs monotonic: when it is removed if it does not come; [Long#MAX_VALUE] if
-    ///   nobody waits for it
+    /// @param isAwaited whether the group is waiting for the member's JoinGroup or SyncGroup
+    ///   request
+    /// @param removedAtMs the monotonic deadline for that request; [Long#MAX_VALUE] if there is
+    ///   none
     public record Member(ClassicMember state, boolean isAwaited, long removedAtMs) {}
 
-    /// Copies the members.
     public ClassicGroupSnapshot {
         members = List.copyOf(members);
     }
 
-    /// Whether a member may be at work in a topic: it wants it, or does not say what it wants.
+    /// Returns whether any member subscribes to `topic` or has a subscription that cannot be
+    /// parsed.
     public boolean maySubscribeTo(String topic) {
         return members.stream()
                 .map(member -> topics(member.state()))
                 .anyMatch(topics -> topics.isEmpty() || topics.get().contains(topic));
     }
 
-    /// The topics that a member wants; empty if it does not say.
+    /// Returns the topics that a member subscribes to, or empty if they cannot be determined.
     public Optional<List<String>> topics(ClassicMember member) {
         return isConsumerProtocolType() && !member.protocols().isEmpty()
                 ? ConsumerProtocolParser.topics(member.protocols().getFirst().metadata())
                 : Optional.empty();
     }
 
-    /// The partitions that a member has, by topic; none if it does not say.
+    /// Returns a member's assigned partitions by topic, or an empty map if they cannot be
+    /// determined.
     public SortedMap<String, SortedSet<Integer>> partitions(ClassicMember member) {
         return isConsumerProtocolType()
                 ? ConsumerProtocolParser.partitions(member.assignment()).orElse(new TreeMap<>())

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.classic.core;
 
-/// What a classic group is at.
+/// The rebalance state of a classic group, as in Kafka.
 public enum ClassicGroupState {
-    /// It has no members.
+    /// The group has no members.
     EMPTY,
-    /// Members come together for the next generation.
+    /// The group is waiting for its members to join the next generation.
     PREPARING_REBALANCE,
-    /// The next generation is there and waits for its leader to share the work out.
+    /// The new generation is waiting for its leader's assignment.
     COMPLETING_REBALANCE,
-    /// Everybody can know what to do.
+    /// The assignment is complete and available to every member.
     STABLE
 }

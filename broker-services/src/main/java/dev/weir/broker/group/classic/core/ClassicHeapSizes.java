@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.classic.core;
 
-/// Estimates the heap that the members of a classic group take, in bytes. That includes the copy
-/// that goes to the log or the leader, and the objects of a description of the group, which can
-/// take 30 times the bytes that they are parsed from. Stateless.
+/// Estimates the heap usage of a classic group's members, in bytes. Stateless.
+///
+/// The estimates include the copy that is written to the log or sent to the leader, and the objects
+/// created to describe the group, which can take 30 times the bytes that they are parsed from.
 final class ClassicHeapSizes {
 
-    /// A member id that has been handed out and not used yet.
+    /// The size of a member id that has been issued but not used yet.
     static final int PENDING_ID_BYTES = 600;
 
     private static final int MEMBER_BYTES = 1_000;
@@ -20,7 +21,7 @@ final class ClassicHeapSizes {
         return ofJoin(member) + ofAssignment(member.assignment());
     }
 
-    /// The part of a member that a JoinGroup request sets.
+    /// Returns the size of the member data that a JoinGroup request sets.
     static long ofJoin(ClassicMember member) {
         long bytes = MEMBER_BYTES + ofText(member.instanceId());
         int topics = 0;

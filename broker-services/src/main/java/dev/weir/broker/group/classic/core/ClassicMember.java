@@ -3,18 +3,18 @@ package dev.weir.broker.group.classic.core;
 
 import java.util.List;
 
-/// A member of a classic group. Immutable.
+/// A member of a group that uses Kafka's classic rebalance protocol. Immutable.
 ///
-/// @param memberId given by the coordinator, never used again
-/// @param instanceId name of a static member; empty for others
-/// @param clientId for people
-/// @param host where it calls from, for people
-/// @param sessionTimeoutMs how long it may be silent
-/// @param rebalanceTimeoutMs how long the others wait for it when they come together anew
-/// @param protocols that it knows, the best first. Once written down: the one that the group goes
-///   by
-/// @param generation in which it got its assignment; 0 if it never got one
-/// @param assignment its part of the work
+/// @param memberId assigned by the coordinator and never reused
+/// @param instanceId the `group.instance.id` of a static member; empty for a dynamic member
+/// @param clientId the client id, for display only
+/// @param host the client's host, for display only
+/// @param sessionTimeoutMs how long the member may go without a heartbeat
+/// @param rebalanceTimeoutMs how long a rebalance waits for the member to rejoin
+/// @param protocols the supported protocols, most preferred first; only the group's selected
+///   protocol is persisted
+/// @param generation the generation in which it received its assignment; 0 if it never received one
+/// @param assignment the assignment that the group leader computed for it
 public record ClassicMember(
         String memberId,
         String instanceId,
@@ -26,23 +26,24 @@ public record ClassicMember(
         int generation,
         OpaqueBytes assignment) {
 
-    /// What is written down of a member has to fit into a batch of the log, with room for names.
+    /// The size limit of a persisted member. It must fit in one record batch, with space left for
+    /// names.
     public static final int MAX_BYTES = 1_000_000;
 
-    /// What a record's framing takes of the room for a protocol, at most.
+    /// An upper bound on the encoding overhead of one protocol in a record.
     private static final int FRAMING_BYTES = 16;
 
-    /// Copies the protocols.
     public ClassicMember {
         protocols = List.copyOf(protocols);
     }
 
-    /// Whether its part of the work waits for it through a restart.
+    /// Returns whether this is a static member, which keeps its assignment across a restart
+    /// (KIP-345).
     public boolean isStatic() {
         return !instanceId.isEmpty();
     }
 
-    /// What it says about itself for a protocol; nothing if it does not know it.
+    /// Returns the member's metadata for `protocol`, or empty bytes if it does not support it.
     public OpaqueBytes metadata(String protocol) {
         return protocols.stream()
                 .filter(known -> known.name().equals(protocol))
@@ -51,7 +52,7 @@ public record ClassicMember(
                 .orElse(OpaqueBytes.EMPTY);
     }
 
-    /// Upper bound of the bytes that the member takes, as it is here.
+    /// Returns an upper bound on the encoded size of the assignment and all protocols, in bytes.
     long sizeBytes() {
         long bytes = assignment.length();
         for (var protocol : protocols) {
@@ -60,12 +61,11 @@ public record ClassicMember(
         return bytes;
     }
 
-    /// Whether it can be written down, as it is here.
     boolean fitsInRecord() {
         return sizeBytes() <= MAX_BYTES;
     }
 
-    /// As it is written down.
+    /// Returns the persisted form of the member, which has only the selected protocol.
     ClassicMember withSelectedProtocol(String protocol) {
         return new ClassicMember(
                 memberId,
@@ -79,7 +79,6 @@ public record ClassicMember(
                 assignment);
     }
 
-    /// The same program under an id.
     ClassicMember withMemberId(String newMemberId) {
         return new ClassicMember(
                 newMemberId,

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.classic.core;
 
-/// A member and what it and its coordinator wait for from each other. What is only here does not
-/// survive the coordinator.
+/// Tracks the pending JoinGroup and SyncGroup requests and the session deadline of one classic
+/// group member. This state is kept only in memory and is lost when the coordinator changes.
 final class ClassicMemberSession {
 
     static final long NEVER = Long.MAX_VALUE;
@@ -12,7 +12,8 @@ final class ClassicMemberSession {
     private long joinCallId = NONE;
     private long syncCallId = NONE;
 
-    /// The question by which it came, until it says anything else.
+    /// The id of the member's last JoinGroup request, until a later request shows that the member
+    /// received the response.
     private long unconfirmedJoinCallId = NONE;
 
     private boolean isSyncPending;
@@ -30,7 +31,7 @@ final class ClassicMemberSession {
         member = next;
     }
 
-    /// It waits for the next generation.
+    /// Records a JoinGroup request that waits for the next generation.
     void awaitJoin(long callId) {
         joinCallId = callId;
         unconfirmedJoinCallId = callId;
@@ -41,24 +42,25 @@ final class ClassicMemberSession {
         return joinCallId != NONE;
     }
 
-    /// It is to be answered now.
+    /// Returns and clears the id of the waiting JoinGroup request, which the caller must respond
+    /// to.
     long takeJoinCallId() {
         long callId = joinCallId;
         joinCallId = NONE;
         return callId;
     }
 
-    /// It is told of its generation, and owes the question for its part.
+    /// Records that the member is being sent its generation and must follow up with SyncGroup.
     void expectSync() {
         isSyncPending = true;
     }
 
-    /// It asked for its part, and has it.
+    /// Records that the member has requested and been sent its assignment.
     void markSynced() {
         isSyncPending = false;
     }
 
-    /// It waits for its part.
+    /// Records a SyncGroup request that waits for the leader's assignment.
     void awaitSync(long callId) {
         syncCallId = callId;
         isSyncPending = false;
@@ -74,7 +76,7 @@ final class ClassicMemberSession {
         return callId;
     }
 
-    /// It has said something after its join.
+    /// Records that the member has sent a request after its JoinGroup.
     void confirmJoin() {
         unconfirmedJoinCallId = NONE;
     }
@@ -83,14 +85,14 @@ final class ClassicMemberSession {
         return unconfirmedJoinCallId == callId;
     }
 
-    /// Whether it has not asked for its part of the generation that it was told of.
+    /// Returns whether the member has yet to send SyncGroup for the generation that it joined.
     boolean isSyncPending() {
         return isSyncPending;
     }
 
-    /// A question cannot be answered any more.
+    /// Drops a request whose connection has closed.
     ///
-    /// @return whether the member waited for that answer
+    /// @return whether the member was waiting for the response to that request
     boolean onConnectionClosed(long callId) {
         boolean wasWaiting = joinCallId == callId || syncCallId == callId;
         if (joinCallId == callId) {
@@ -107,17 +109,17 @@ final class ClassicMemberSession {
         return joinCallId != NONE || syncCallId != NONE;
     }
 
-    /// It is owed an answer: until it has it, it need not be heard of.
+    /// Suspends the session timeout until a pending response has been sent.
     void suspendSessionTimeout() {
         sessionDeadlineMs = NEVER;
     }
 
-    /// From now on it may be silent for the time of its session.
     void resetSessionTimeout(long nowMs) {
         sessionDeadlineMs = nowMs + member.sessionTimeoutMs();
     }
 
-    /// When it is given up if it stays silent, monotonic; [#NEVER] while it is owed an answer.
+    /// Returns the monotonic time at which the session expires, or [#NEVER] while a response is
+    /// pending.
     long sessionDeadlineMs() {
         return isWaiting() ? NEVER : sessionDeadlineMs;
     }

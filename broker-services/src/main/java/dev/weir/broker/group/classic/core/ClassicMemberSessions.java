@@ -11,7 +11,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/// The members of a group, in the order in which they came.
+/// The member sessions of one classic group, in join order and indexed by member id and instance
+/// id.
 final class ClassicMemberSessions {
 
     private final Map<String, ClassicMemberSession> byId = new LinkedHashMap<>();
@@ -38,7 +39,7 @@ final class ClassicMemberSessions {
         }
     }
 
-    /// A member says something else about itself. Its id may be another one.
+    /// Replaces a session's member data. The member id may change.
     void update(ClassicMemberSession session, ClassicMember next) {
         boolean isSameId = session.member().memberId().equals(next.memberId());
         if (isSameId) {
@@ -62,7 +63,7 @@ final class ClassicMemberSessions {
         return memberId == null ? null : byId.get(memberId);
     }
 
-    /// All of them; a copy, so that they can be removed meanwhile.
+    /// Returns a copy of all sessions, so that the caller can remove sessions while iterating.
     List<ClassicMemberSession> all() {
         return List.copyOf(byId.values());
     }
@@ -83,7 +84,7 @@ final class ClassicMemberSessions {
         return byId.values().stream().allMatch(predicate);
     }
 
-    /// When the next one is given up if it stays silent.
+    /// Returns the monotonic time at which the next session expires.
     long deadlineMs() {
         return byId.values().stream()
                 .mapToLong(ClassicMemberSession::sessionDeadlineMs)
@@ -91,17 +92,17 @@ final class ClassicMemberSessions {
                 .orElse(ClassicMemberSession.NEVER);
     }
 
-    /// What members say about themselves and have to do, together.
+    /// Returns the total size of the members' protocol metadata and assignments, in bytes.
     long sizeBytes() {
         return sizeBytes;
     }
 
-    /// The estimated heap of all members, in bytes.
+    /// Returns the estimated heap size of all members, in bytes.
     long heapBytes() {
         return heapBytes;
     }
 
-    /// The longest that a member may take to come back for the next generation.
+    /// Returns the largest rebalance timeout of any member, or 0 if there are no members.
     int rebalanceTimeoutMs() {
         return byId.values().stream()
                 .mapToInt(session -> session.member().rebalanceTimeoutMs())
@@ -109,9 +110,10 @@ final class ClassicMemberSessions {
                 .orElse(0);
     }
 
-    /// Whether somebody new can share work with all others.
+    /// Returns whether all members support at least one common protocol out of `protocols`.
     ///
-    /// @param excluded a member that need not be asked, because it is the same program
+    /// @param excluded the existing session of the joining member, which is ignored; null if it is
+    ///   new
     boolean hasCommonProtocol(
             Collection<ClassicProtocol> protocols, @Nullable ClassicMemberSession excluded) {
         return protocols.stream().anyMatch(protocol -> isSupportedByAll(protocol.name(), excluded));
@@ -125,7 +127,8 @@ final class ClassicMemberSessions {
                                         .anyMatch(known -> known.name().equals(protocol)));
     }
 
-    /// The protocol that all members know and most of them prefer. Of equals, the first member's.
+    /// Returns the protocol that all members support and most prefer. A tie goes to the choice of
+    /// the earliest member.
     String selectProtocol() {
         var votes = new LinkedHashMap<String, Integer>();
         var isCommon = new HashMap<String, Boolean>();

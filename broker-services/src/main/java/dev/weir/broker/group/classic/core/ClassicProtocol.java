@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.classic.core;
 
-/// A way to share work that a member knows.
+/// A protocol that a classic group member offers in its JoinGroup request, such as a partition
+/// assignor.
 ///
-/// @param name a consumer's assignor, for example
-/// @param metadata what the group's leader has to know of the member to go this way
+/// @param name the protocol name; for a consumer, the name of the assignor
+/// @param metadata the member's input to the group leader for this protocol, such as its
+///   subscription
 public record ClassicProtocol(String name, OpaqueBytes metadata) {}

@@ -6,27 +6,27 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// Brings a group's members together, generation after generation, and has written down who does
-/// what.
+/// Runs the rebalances of one classic group: collects JoinGroup requests, starts the next
+/// generation, and persists and distributes the leader's assignment.
 final class ClassicRebalance {
 
     private final ClassicGroupSettings settings;
     private final ClassicMemberSessions sessions = new ClassicMemberSessions();
     private final PendingMemberIds pendingIds;
 
-    /// Ids of the members in the log.
+    /// The ids of the members that have a record in the log.
     private final Set<String> persistedIds = new HashSet<>();
 
     private ClassicGroupState state = ClassicGroupState.EMPTY;
     private Generation generation = Generation.NONE;
     private String protocolType = "";
 
-    /// While members gather: the next generation begins not before, and not after.
+    /// The earliest time at which the join phase can complete. `joinDeadlineMs` is the latest.
     private long initialDelayEndMs;
 
     private long joinDeadlineMs = ClassicMemberSession.NEVER;
 
-    /// Who has not asked for its part by then is removed.
+    /// Members that have not sent SyncGroup by this time are removed.
     private long syncDeadlineMs = ClassicMemberSession.NEVER;
 
     ClassicRebalance(ClassicGroupSettings settings) {
@@ -50,7 +50,7 @@ final class ClassicRebalance {
         return generation;
     }
 
-    /// What kind of programs the members are.
+    /// Returns the members' protocol type, such as `consumer`.
     String protocolType() {
         return protocolType;
     }
@@ -71,7 +71,7 @@ final class ClassicRebalance {
         protocolType = last.protocolType();
     }
 
-    /// Goes on after a replay: everybody has the time of its session to be heard of.
+    /// Derives the group's state after a replay and gives every member a full session timeout.
     void resume(long nowMs) {
         sessions.all().forEach(session -> session.resetSessionTimeout(nowMs));
         boolean isComplete =
@@ -83,7 +83,8 @@ final class ClassicRebalance {
         } else if (isComplete) {
             state = ClassicGroupState.STABLE;
         } else {
-            // The next one was written down in part, so nobody has heard of it.
+            // The next generation was only partly persisted, so no member has received its
+            // assignment.
             state = ClassicGroupState.PREPARING_REBALANCE;
             initialDelayEndMs = nowMs;
             joinDeadlineMs = nowMs + sessions.rebalanceTimeoutMs();
@@ -102,7 +103,7 @@ final class ClassicRebalance {
         return session.member().memberId().equals(generation.leaderId());
     }
 
-    /// Answers a member, whose silence counts from when it hears that.
+    /// Responds to a member. Its session timeout restarts when the response is sent.
     void respond(
             ClassicMemberSession session,
             long callId,
@@ -113,7 +114,7 @@ final class ClassicRebalance {
         output.afterCommit(session::resetSessionTimeout);
     }
 
-    /// Nobody waits for what the member asked before.
+    /// Fails the member's waiting JoinGroup and SyncGroup requests with `error`.
     void rejectPendingRequests(
             ClassicMemberSession session, ClassicGroupError error, ClassicGroupOutput output) {
         if (session.hasJoined()) {
@@ -129,7 +130,7 @@ final class ClassicRebalance {
         sessions.remove(session.member().memberId());
     }
 
-    /// A member waits for the next generation.
+    /// Holds a JoinGroup request until the next generation, starting a rebalance if necessary.
     void awaitJoin(
             ClassicMemberSession session,
             ClassicRequest.Join request,
@@ -141,7 +142,8 @@ final class ClassicRebalance {
         prepareRebalance(nowMs, output);
     }
 
-    /// Somebody new is here: others who start with it may be on their way.
+    /// Extends the initial rebalance delay after a new member joins, since others may be starting
+    /// at the same time.
     void extendInitialDelay(long nowMs) {
         if (state == ClassicGroupState.PREPARING_REBALANCE && initialDelayEndMs > nowMs) {
             initialDelayEndMs =
@@ -149,7 +151,7 @@ final class ClassicRebalance {
         }
     }
 
-    /// The group needs a new generation.
+    /// Starts a rebalance unless one is already in its join phase.
     void prepareRebalance(long nowMs, ClassicGroupOutput output) {
         if (state != ClassicGroupState.PREPARING_REBALANCE) {
             for (var session : sessions.all()) {
@@ -170,7 +172,7 @@ final class ClassicRebalance {
         maybeCompleteJoin(nowMs, output);
     }
 
-    /// Begins the next generation if all are here, or those who are not had time enough.
+    /// Starts the next generation if all members have joined or the rebalance timeout has expired.
     void maybeCompleteJoin(long nowMs, ClassicGroupOutput output) {
         if (state != ClassicGroupState.PREPARING_REBALANCE || nowMs < joinCompletesAtMs()) {
             return;
@@ -185,14 +187,14 @@ final class ClassicRebalance {
         if (sessions.isEmpty()) {
             transitionToEmpty(output);
         } else if (joinedSessions.isEmpty()) {
-            // Only static ones, who are given up when their sessions end.
+            // Only static members remain, and they are removed only when their sessions expire.
             joinDeadlineMs = nowMs + sessions.rebalanceTimeoutMs();
         } else {
             completeJoin(joinedSessions, output);
         }
     }
 
-    /// When the next generation begins, if nothing happens until then.
+    /// Returns the time at which the join phase completes if no further request arrives.
     private long joinCompletesAtMs() {
         return pendingIds.isEmpty() && sessions.allMatch(ClassicMemberSession::hasJoined)
                 ? Math.min(initialDelayEndMs, joinDeadlineMs)
@@ -229,7 +231,6 @@ final class ClassicRebalance {
                 });
     }
 
-    /// The last one has gone.
     private void transitionToEmpty(ClassicGroupOutput output) {
         state = ClassicGroupState.EMPTY;
         if (!generation.equals(Generation.NONE)) {
@@ -238,7 +239,7 @@ final class ClassicRebalance {
         }
     }
 
-    /// The present generation, as a member has to know it.
+    /// Returns a member's JoinGroup response for the current generation.
     ClassicResponse.Joined joinResponse(ClassicMemberSession session) {
         return new ClassicResponse.Joined(
                 generation,
@@ -248,7 +249,8 @@ final class ClassicRebalance {
                 isLeader(session) ? sessions.members() : List.of());
     }
 
-    /// The leader has shared the work out.
+    /// Persists the leader's assignments and responds to the waiting SyncGroup requests. Starts
+    /// another rebalance if an assignment is too large to store.
     void assign(Map<String, OpaqueBytes> assignments, long nowMs, ClassicGroupOutput output) {
         var members = sessions.all();
         for (var session : members) {
@@ -278,7 +280,6 @@ final class ClassicRebalance {
         }
     }
 
-    /// What a member has to do.
     ClassicResponse syncResponse(ClassicMemberSession session) {
         return new ClassicResponse.Synced(generation, session.member().assignment());
     }
@@ -299,7 +300,8 @@ final class ClassicRebalance {
         output.save(session.member().withSelectedProtocol(generation.protocol()));
     }
 
-    /// Another process has a member's place and its part of the work.
+    /// Replaces a static member with its new process, which inherits the assignment and, if it had
+    /// it, the group leadership.
     void replace(ClassicMemberSession session, ClassicMember next, ClassicGroupOutput output) {
         var before = session.member();
         rejectPendingRequests(session, ClassicGroupError.FENCED_INSTANCE_ID, output);
@@ -316,7 +318,6 @@ final class ClassicRebalance {
         }
     }
 
-    /// A member as others see it.
     ClassicGroupSnapshot.Member memberSnapshot(ClassicMemberSession session) {
         boolean isMissing = state == ClassicGroupState.PREPARING_REBALANCE && !session.hasJoined();
         long deadlineMs =
@@ -327,7 +328,7 @@ final class ClassicRebalance {
                 session.member(), isMissing || session.isSyncPending(), deadlineMs);
     }
 
-    /// Time has passed.
+    /// Removes members whose session or sync deadline has passed, and advances the rebalance.
     void expire(long nowMs, ClassicGroupOutput output) {
         pendingIds.expire(nowMs);
         boolean isSyncExpired = nowMs >= syncDeadlineMs;
@@ -349,7 +350,8 @@ final class ClassicRebalance {
         }
     }
 
-    /// When [#expire] next finds something to do, monotonic; [Long#MAX_VALUE] if never.
+    /// Returns the monotonic time at which [#expire] next has work to do, or [Long#MAX_VALUE] if
+    /// never.
     long deadlineMs() {
         long deadlineMs = Math.min(pendingIds.deadlineMs(), sessions.deadlineMs());
         if (state == ClassicGroupState.PREPARING_REBALANCE) {

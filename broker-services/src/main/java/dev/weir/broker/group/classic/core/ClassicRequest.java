@@ -4,21 +4,21 @@ package dev.weir.broker.group.classic.core;
 import java.util.List;
 import java.util.Map;
 
-/// What members of a classic group ask. Each question has a number that never comes again and gets
-/// one answer, sooner or later.
+/// A request to a classic group: JoinGroup, SyncGroup, Heartbeat or LeaveGroup. Each has a unique
+/// call id and eventually gets one response.
 public sealed interface ClassicRequest {
 
-    /// The question's number.
+    /// Returns the id that matches the response to this request.
     long callId();
 
-    /// A program wants to be in the next generation.
+    /// A JoinGroup request, which asks to be in the next generation.
     ///
-    /// @param newMemberId the id that it gets if it has none
-    /// @param member how it describes itself; without an id if it is new
-    /// @param protocolType what kind of program it is
-    /// @param requiresKnownMemberId whether a new member can be given its id first, to ask again
-    ///   with it: then nothing is left of it if it never hears of its id
-    /// @param supportsSkipAssignment whether a leader can be told to leave the assignment as it is
+    /// @param newMemberId the id to assign if the member has none
+    /// @param member the member's own description; its id is empty if it is new
+    /// @param protocolType the kind of client, such as `consumer`
+    /// @param requiresKnownMemberId whether a new member can be given its id first and rejoin with
+    ///   it (KIP-394), so that a lost response leaves no member behind
+    /// @param supportsSkipAssignment whether a leader can be told to keep the current assignment
     record Join(
             long callId,
             String newMemberId,
@@ -28,11 +28,12 @@ public sealed interface ClassicRequest {
             boolean supportsSkipAssignment)
             implements ClassicRequest {}
 
-    /// A member wants its part of the work. The leader brings everybody's.
+    /// A SyncGroup request, which asks for the member's assignment. The leader's request carries
+    /// the assignments of all members.
     ///
-    /// @param protocolType as the member knows it; empty if it does not say
-    /// @param protocol as the member knows it; empty if it does not say
-    /// @param assignments by member id; of the leader only
+    /// @param protocolType the protocol type that the member expects; empty if not specified
+    /// @param protocol the protocol that the member expects; empty if not specified
+    /// @param assignments the assignments by member id; sent only by the leader
     record Sync(
             long callId,
             MemberIdentity identity,
@@ -41,19 +42,19 @@ public sealed interface ClassicRequest {
             Map<String, OpaqueBytes> assignments)
             implements ClassicRequest {}
 
-    /// A member is alive.
+    /// A Heartbeat request, which keeps the member's session alive.
     record Heartbeat(long callId, MemberIdentity identity) implements ClassicRequest {}
 
-    /// Members go for good.
+    /// A LeaveGroup request, which removes members permanently.
     record Leave(long callId, List<MemberIdentity> members) implements ClassicRequest {}
 
-    /// The connection is gone over which an earlier question came. Gets no answer.
+    /// Reports that the connection of the earlier request `callId` has closed. It gets no response.
     record ConnectionClosed(long callId) implements ClassicRequest {}
 
-    /// Who a member says it is.
+    /// The identity that a request claims for a member.
     ///
-    /// @param memberId may be empty if somebody else names a static member
-    /// @param instanceId empty if it is no static member, or does not say
-    /// @param generation that it believes to be in; means nothing to one that leaves
+    /// @param memberId may be empty if another client names a static member by its instance id
+    /// @param instanceId empty if the member is dynamic or the request omits it
+    /// @param generation the generation that the member last joined; ignored when leaving
     record MemberIdentity(String memberId, String instanceId, int generation) {}
 }

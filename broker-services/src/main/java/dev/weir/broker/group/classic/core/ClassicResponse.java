@@ -4,17 +4,17 @@ package dev.weir.broker.group.classic.core;
 import java.util.List;
 import java.util.Optional;
 
-/// What a classic group answers.
+/// The response to a JoinGroup, SyncGroup, Heartbeat or LeaveGroup request ([ClassicRequest]).
 public sealed interface ClassicResponse {
 
-    /// A new member's id, with which it has to ask again.
+    /// Assigns an id to a new member, which must rejoin with it.
     record MemberIdRequired(String memberId) implements ClassicResponse {}
 
-    /// The member is in a generation.
+    /// The member has joined a generation.
     ///
-    /// @param leaderId the generation's leader, as this member has to know it
-    /// @param skipAssignment whether the member, which leads, leaves the assignment as it is
-    /// @param members all of them, for the one that is to assign; none for others
+    /// @param leaderId the leader id to report to this member
+    /// @param skipAssignment whether the member, as the leader, must keep the current assignment
+    /// @param members all members if the recipient is the leader; otherwise empty
     record Joined(
             Generation generation,
             String memberId,
@@ -23,31 +23,30 @@ public sealed interface ClassicResponse {
             List<ClassicMember> members)
             implements ClassicResponse {
 
-        /// Copies the members.
         public Joined {
             members = List.copyOf(members);
         }
 
-        /// The same, told that another one leads.
+        /// Returns a copy that names `otherId` as the leader and lists no members.
         Joined withLeader(String otherId) {
             return new Joined(generation, memberId, otherId, false, List.of());
         }
 
-        /// The same, told that all is assigned already.
+        /// Returns a copy that tells the leader to keep the current assignment.
         Joined withSkipAssignment() {
             return new Joined(generation, memberId, leaderId, true, members);
         }
     }
 
-    /// The member's part of the work.
+    /// The member's assignment.
     record Synced(Generation generation, OpaqueBytes assignment) implements ClassicResponse {}
 
-    /// The member is in the present generation, and all is as it was.
+    /// The member is in the current generation and need not rejoin.
     record HeartbeatOk() implements ClassicResponse {}
 
-    /// Members that went, in the order in which they were named; or why one could not.
+    /// The result of LeaveGroup: one entry per member in request order, empty on success.
     record Left(List<Optional<ClassicGroupError>> errors) implements ClassicResponse {}
 
-    /// No.
+    /// The request was rejected.
     record Rejected(ClassicGroupError error) implements ClassicResponse {}
 }

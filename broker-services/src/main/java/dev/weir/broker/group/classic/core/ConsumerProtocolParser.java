@@ -11,8 +11,9 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Reads which topics and partitions consumers tell each other about, so that `weir group describe`
-/// can show them. Only the beginning of their messages is read; it has never changed. Stateless.
+/// Parses the subscriptions and assignments that Kafka consumers exchange in a classic group, so
+/// that `weir group describe` can show them. Only the leading fields are read, which are the same
+/// in all versions. Stateless.
 ///
 /// ```
 ///   metadata:   version (2 bytes) | topics (4) | for each: length (2), name
@@ -25,7 +26,7 @@ public final class ConsumerProtocolParser {
 
     private ConsumerProtocolParser() {}
 
-    /// The topics that a member wants; empty if it does not say.
+    /// Returns the subscribed topics, or empty if `metadata` cannot be parsed.
     public static Optional<List<String>> topics(OpaqueBytes metadata) {
         try {
             var bytes = metadata.buffer();
@@ -41,7 +42,7 @@ public final class ConsumerProtocolParser {
         }
     }
 
-    /// The partitions that a member has, by topic; empty if it does not say.
+    /// Returns the assigned partitions by topic, or empty if `assignment` cannot be parsed.
     public static Optional<SortedMap<String, SortedSet<Integer>>> partitions(
             OpaqueBytes assignment) {
         try {
@@ -61,7 +62,7 @@ public final class ConsumerProtocolParser {
         }
     }
 
-    /// The number of topics that [#topics] may return, without reading their names.
+    /// Returns the number of topics that [#topics] may return, without reading their names.
     static int topicCount(OpaqueBytes metadata) {
         if (metadata.length() < Short.BYTES + Integer.BYTES) {
             return 0;
@@ -70,7 +71,7 @@ public final class ConsumerProtocolParser {
         return count >= 0 && count <= metadata.length() / Short.BYTES ? count : 0;
     }
 
-    /// The number of topics and partitions that [#partitions] may return.
+    /// Returns the number of topics plus partitions that [#partitions] may return.
     static int entryCount(OpaqueBytes assignment) {
         try {
             var bytes = assignment.buffer();
@@ -88,7 +89,8 @@ public final class ConsumerProtocolParser {
         }
     }
 
-    /// @throws BufferUnderflowException there cannot be so many
+    /// @throws BufferUnderflowException if the count is negative or too large for the remaining
+    ///   bytes
     private static int readCount(ByteBuffer bytes, int elementBytes) {
         int count = bytes.getInt();
         if (count < 0 || count > bytes.remaining() / elementBytes) {
@@ -98,7 +100,8 @@ public final class ConsumerProtocolParser {
     }
 
     private static String readName(ByteBuffer bytes) {
-        // Topics have names in ASCII. Whatever else stands there is none.
+        // Topic names are ASCII. Other bytes need no proper decoding because they cannot name a
+        // topic.
         var name = new StringBuilder();
         for (int remaining = bytes.getShort(); remaining > 0; remaining--) {
             name.append((char) (bytes.get() & 0xFF));

@@ -4,10 +4,11 @@ package dev.weir.broker.group.classic.core;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/// Bytes that mean something to a group's members only. Immutable.
+/// An immutable byte string that the coordinator stores and passes on for the members of a classic
+/// group, such as a subscription or an assignment.
 public final class OpaqueBytes {
 
-    /// None.
+    /// The empty byte string.
     public static final OpaqueBytes EMPTY = new OpaqueBytes(new byte[0]);
 
     private final byte[] bytes;
@@ -16,22 +17,22 @@ public final class OpaqueBytes {
         this.bytes = bytes;
     }
 
-    /// Copies the bytes.
+    /// Creates a byte string from a copy of `bytes`.
     public static OpaqueBytes of(byte[] bytes) {
         return bytes.length == 0 ? EMPTY : new OpaqueBytes(bytes.clone());
     }
 
-    /// How many there are.
+    /// Returns the length in bytes.
     public int length() {
         return bytes.length;
     }
 
-    /// The bytes, to read only.
+    /// Returns a read-only view of the bytes.
     public ByteBuffer buffer() {
         return ByteBuffer.wrap(bytes).asReadOnlyBuffer();
     }
 
-    /// A copy of them.
+    /// Returns a copy of the bytes.
     public byte[] toByteArray() {
         return bytes.clone();
     }

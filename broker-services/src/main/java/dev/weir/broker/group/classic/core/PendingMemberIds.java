@@ -4,8 +4,8 @@ package dev.weir.broker.group.classic.core;
 import java.util.HashMap;
 import java.util.Map;
 
-/// Ids that new members were given and have not used yet. The next generation waits for them, but
-/// not for long.
+/// Tracks the member ids that were issued to new members of a classic group but not yet used to
+/// rejoin (KIP-394). A rebalance waits for these members until a short timeout expires.
 final class PendingMemberIds {
 
     private static final class PendingId {
@@ -20,7 +20,7 @@ final class PendingMemberIds {
     private final int timeoutMs;
     private final Map<String, PendingId> ids = new HashMap<>();
 
-    /// @param timeoutMs how long, from when the member is told
+    /// @param timeoutMs how long an id stays pending after the response with it is sent
     PendingMemberIds(int timeoutMs) {
         this.timeoutMs = timeoutMs;
     }
@@ -32,12 +32,12 @@ final class PendingMemberIds {
         output.afterCommit(nowMs -> pending.deadlineMs = nowMs + timeoutMs);
     }
 
-    /// Whether this was one; it is none any more.
+    /// Removes an id and returns whether it was pending.
     boolean remove(String memberId) {
         return ids.remove(memberId) != null;
     }
 
-    /// Nobody can have heard of an id any more that was the answer to this question.
+    /// Drops the id issued to request `callId`, whose response can no longer be delivered.
     void onConnectionClosed(long callId) {
         ids.values().removeIf(pending -> pending.callId == callId);
     }

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Classic groups as a pure function of events and time: members come together in generations, one
-/// of them, the leader, says who does what, and the group gives it to the others without
-/// understanding it.
+/// Kafka's classic group protocol (JoinGroup, SyncGroup, Heartbeat, LeaveGroup) as a deterministic
+/// state machine without I/O. Members join a generation, its leader computes the assignments, and
+/// the coordinator distributes them as opaque bytes.
 ///
-/// [dev.weir.broker.group.classic.core.ClassicGroup] owns one group. Knows nothing of offsets, of
-/// the log or of groups whose partitions the cluster assigns: its owner does.
+/// [dev.weir.broker.group.classic.core.ClassicGroup] holds the state of one group. Committed
+/// offsets, the log, and groups with server-side assignment are handled by its owner, outside this
+/// package.
 @NullMarked
 package dev.weir.broker.group.classic.core;
 

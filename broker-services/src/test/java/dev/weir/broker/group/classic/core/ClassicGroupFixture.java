@@ -9,7 +9,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
-/// A classic group on a log in memory, whose records are committed at once.
+/// Drives a [ClassicGroup] with a manual clock and an in-memory log that commits records
+/// immediately.
 final class ClassicGroupFixture implements ClassicGroupOutput {
 
     static final ClassicGroupSettings SETTINGS = new ClassicGroupSettings(500, 3_000, 10);
@@ -42,7 +43,7 @@ final class ClassicGroupFixture implements ClassicGroupOutput {
     @Override
     public void respond(long callId, ClassicResponse response) {
         if (responses.put(callId, response) != null) {
-            throw new AssertionError("a second answer to " + callId);
+            throw new AssertionError("duplicate response to call " + callId);
         }
     }
 
@@ -68,7 +69,8 @@ final class ClassicGroupFixture implements ClassicGroupOutput {
         runAfterCommitTasks();
     }
 
-    /// Another node reads this much of the log and goes on.
+    /// Simulates a coordinator failover: truncates the log to its first `records` records and
+    /// replays them into a new group.
     void failOver(int records) {
         log.subList(records, log.size()).clear();
         group = new ClassicGroup(SETTINGS);
@@ -76,7 +78,7 @@ final class ClassicGroupFixture implements ClassicGroupOutput {
         group.onLoaded(nowMs);
     }
 
-    /// How a program describes itself.
+    /// Returns a member that supports the given protocols.
     static ClassicMember member(String memberId, String instanceId, String... protocols) {
         var known = new ArrayList<ClassicProtocol>();
         for (var protocol : protocols) {
@@ -98,9 +100,9 @@ final class ClassicGroupFixture implements ClassicGroupOutput {
         return OpaqueBytes.of(text.getBytes(java.nio.charset.StandardCharsets.UTF_8));
     }
 
-    /// Asks to be in the next generation.
+    /// Sends a join request.
     ///
-    /// @return the question
+    /// @return the ID of the call
     long join(ClassicMember member) {
         return join(member, "consumer", false);
     }
@@ -166,14 +168,15 @@ final class ClassicGroupFixture implements ClassicGroupOutput {
         throw new AssertionError("call " + callId + " got " + responses.get(callId));
     }
 
-    /// Whether a question waits for its answer.
+    /// Returns whether the call has not received a response yet.
     boolean isPending(long callId) {
         return !responses.containsKey(callId);
     }
 
-    /// Members that came together, and to each of whom the leader gave its own name.
+    /// Sends a sync request for each completed join. The group leader gives each member its own ID
+    /// as its assignment.
     ///
-    /// @param calls their joins
+    /// @param joins the call IDs of the join requests
     void assign(long... joins) {
         for (long callId : joins) {
             var joined = joinResponse(callId);

@@ -13,11 +13,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
+/// Tests the state machine of Kafka's classic rebalance protocol, [ClassicGroup], through a
+/// [ClassicGroupFixture].
 class ClassicGroupTest {
 
     private final ClassicGroupFixture fixture = new ClassicGroupFixture();
 
-    /// Two members that have their parts.
+    /// The call IDs of the join requests of the first two members.
     private long first;
 
     private long second;
@@ -294,7 +296,7 @@ class ClassicGroupTest {
         assertThat(back.members()).hasSize(2);
     }
 
-    /// `KAFKA-9801` and its like: the old description must not stay.
+    /// The member's previous protocols must be discarded (see `KAFKA-9801` and similar bugs).
     @Test
     void staticMemberWithNewProtocolTriggersRebalance() {
         first = fixture.join(member("", "a", "range", "sticky"));
