@@ -1,7 +1,7 @@
-// The node's API, and what it tells by itself.
+// The client for the node's JSON API and its server-sent event stream.
 import { useEffect, useRef, useState } from "./preact.js";
 
-export class Refused extends Error {
+export class ApiError extends Error {
   constructor(error) {
     super(error.message);
     this.reason = error.reason;
@@ -9,10 +9,10 @@ export class Refused extends Error {
   }
 }
 
-// A call as JSON: call("MetadataService/ListTopics", {}).
+// Calls a unary gRPC method with JSON, for example call("MetadataService/ListTopics", {}).
 export const call = (method, request = {}, signal) => post("weir.v1." + method, request, signal);
 
-// Posts JSON to a path of the console, and returns the JSON response. Throws Refused.
+// Posts JSON to a console path and returns the JSON response. Throws ApiError.
 export async function post(path, request, signal) {
   let response;
   try {
@@ -24,41 +24,41 @@ export async function post(path, request, signal) {
     });
   } catch (e) {
     if (e.name === "AbortError") throw e;
-    throw new Refused({ message: "the node does not answer", code: "UNREACHABLE" });
+    throw new ApiError({ message: "the node did not respond", code: "UNREACHABLE" });
   }
   const text = await response.text();
-  let answer;
+  let body;
   try {
-    answer = JSON.parse(text);
+    body = JSON.parse(text);
   } catch {
-    answer = { error: { message: text.trim() || `HTTP ${response.status}`, code: String(response.status) } };
+    body = { error: { message: text.trim() || `HTTP ${response.status}`, code: String(response.status) } };
   }
-  if (!response.ok || (answer.error?.message && answer.error.code))
-    throw new Refused(answer.error || { message: `HTTP ${response.status}` });
-  return answer;
+  if (!response.ok || (body.error?.message && body.error.code))
+    throw new ApiError(body.error || { message: `HTTP ${response.status}` });
+  return body;
 }
 
-// One stream for each page that somebody looks at. A browser gives a node six connections in all: so
-// of many windows side by side only some have a stream, and the others ask every few seconds.
-const STREAMS_MAX = 3;
-const me = Math.random(),
-  others = new Set(),
-  windows = new BroadcastChannel("weir-streams");
-windows.onmessage = ({ data: { from, is } }) => {
-  if (is === "asks") {
-    if (source) windows.postMessage({ from: me, is: "open" });
-  } else if (is === "open") others.add(from);
+// Each visible page opens one event stream. A browser allows only six connections per node, so the windows coordinate
+// through a BroadcastChannel: at most MAX_STREAMS have a stream, and the others poll.
+const MAX_STREAMS = 3;
+const windowId = Math.random(),
+  otherStreams = new Set(),
+  channel = new BroadcastChannel("weir-streams");
+channel.onmessage = ({ data: { from, type } }) => {
+  if (type === "query") {
+    if (source) channel.postMessage({ from: windowId, type: "open" });
+  } else if (type === "open") otherStreams.add(from);
   else {
-    others.delete(from);
+    otherStreams.delete(from);
     if (isWaiting && !document.hidden) open();
   }
 };
 const listeners = new Set();
 const watched = { topic: "", partition: "", filter: "" };
 let source,
-  place = "",
-  again,
-  wakeUp,
+  lastEventId = "",
+  connectTimer,
+  refreshTimer,
   isWaiting = false;
 export const live = {
   isOn: false,
@@ -67,134 +67,134 @@ export const live = {
     return isWaiting;
   },
 };
-const tell = (name, data) => listeners.forEach(each => each(name, data));
+const emit = (name, data) => listeners.forEach(each => each(name, data));
 
-function turn(isOn) {
+function setLive(isOn) {
   if (live.isOn === isOn) return;
   Object.assign(live, { isOn, sinceMs: Date.now() });
-  tell("live");
+  emit("live");
 }
 function close() {
-  clearTimeout(again);
+  clearTimeout(connectTimer);
   isWaiting = false;
   source?.close();
-  if (source) windows.postMessage({ from: me, is: "closed" });
+  if (source) channel.postMessage({ from: windowId, type: "closed" });
   source = undefined;
 }
 function open() {
   close();
   if (document.hidden) return;
-  others.clear();
-  windows.postMessage({ from: me, is: "asks" });
-  again = setTimeout(() => {
-    isWaiting = others.size >= STREAMS_MAX;
+  otherStreams.clear();
+  channel.postMessage({ from: windowId, type: "query" });
+  connectTimer = setTimeout(() => {
+    isWaiting = otherStreams.size >= MAX_STREAMS;
     if (isWaiting) {
-      turn(false);
-      tell("waits");
-    } else begin();
+      setLive(false);
+      emit("waiting");
+    } else connect();
   }, 30);
 }
-function begin() {
-  const query = new URLSearchParams(Object.entries({ ...watched, after: place }).filter(([, v]) => v));
+function connect() {
+  const query = new URLSearchParams(Object.entries({ ...watched, after: lastEventId }).filter(([, v]) => v));
   const stream = (source = new EventSource("events?" + query));
-  const keep = e => {
-    if (e.lastEventId) place = e.lastEventId;
+  const saveEventId = e => {
+    if (e.lastEventId) lastEventId = e.lastEventId;
   };
   stream.addEventListener("begin", e => {
-    keep(e);
-    turn(true);
+    saveEventId(e);
+    setLive(true);
   });
   stream.addEventListener("change", e => {
-    keep(e);
-    tell("change");
+    saveEventId(e);
+    emit("change");
   });
   stream.addEventListener("records", e => {
-    keep(e);
-    tell("records", JSON.parse(e.data));
+    saveEventId(e);
+    emit("records", JSON.parse(e.data));
   });
   stream.addEventListener("refused", e => {
     close();
-    tell("refused", JSON.parse(e.data).error);
+    emit("refused", JSON.parse(e.data).error);
   });
   stream.onerror = () => {
     if (stream !== source) return;
-    turn(false);
-    // A refusal ends the stream for good; who was only cut off comes back by itself.
-    if (stream.readyState === EventSource.CLOSED) again = setTimeout(open, 4000);
+    setLive(false);
+    // EventSource reconnects by itself after a lost connection, but not after an HTTP error.
+    if (stream.readyState === EventSource.CLOSED) connectTimer = setTimeout(open, 4000);
   };
 }
 document.addEventListener("visibilitychange", () => {
-  clearTimeout(wakeUp);
+  clearTimeout(refreshTimer);
   if (document.hidden) return close();
   open();
-  wakeUp = setTimeout(() => tell("change"), 50);
+  refreshTimer = setTimeout(() => emit("change"), 50);
 });
 
 open();
 
 addEventListener("pagehide", close);
 
-// Watches a topic's records too; undefined: no more.
-export function watch(wanted) {
-  const next = { topic: "", partition: "", filter: "", ...wanted };
+// Adds a topic's new records to the event stream, or removes them if `options` is undefined.
+export function watch(options) {
+  const next = { topic: "", partition: "", filter: "", ...options };
   if ((source || isWaiting) && Object.keys(next).every(k => next[k] === watched[k])) return;
   Object.assign(watched, next);
-  place = place.replace(/\/.*/, "");
+  lastEventId = lastEventId.replace(/\/.*/, "");
   open();
 }
 
-// Calls `told(name, data)` for what the node tells.
-export function useLive(told) {
-  const newest = useRef();
-  newest.current = told;
+// Calls `handler(name, data)` for each event of the stream.
+export function useLive(handler) {
+  const latestHandler = useRef();
+  latestHandler.current = handler;
   useEffect(() => {
-    const listener = (name, data) => newest.current(name, data);
+    const listener = (name, data) => latestHandler.current(name, data);
     listeners.add(listener);
     return () => listeners.delete(listener);
   }, []);
 }
 
-const PAUSE_MS = 500;
+const MIN_REFRESH_INTERVAL_MS = 500;
 
-// What a call answers, asked again when something changes and every some seconds. What was there
-// stays while the next answer comes, and when none does.
-export function useCall(method, request = {}, everyMs = 5000) {
+// Returns the response of a call, refreshed after each metadata change and every `intervalMs` (0 disables polling). The
+// previous data is kept while a refresh is pending, and if it fails.
+export function useCall(method, request = {}, intervalMs = 5000) {
   const [state, setState] = useState({});
   const key = method && method + JSON.stringify(request),
     run = useRef(() => {});
   useEffect(() => {
     if (!method) return;
     let timer,
-      control,
-      last = 0,
-      isOver = false;
-    const ask = async () => {
+      controller,
+      lastCallMs = 0,
+      isUnmounted = false;
+    const load = async () => {
       clearTimeout(timer);
-      control?.abort();
-      const mine = (control = new AbortController());
-      last = Date.now();
+      controller?.abort();
+      const ownController = (controller = new AbortController());
+      lastCallMs = Date.now();
       try {
-        const data = await call(method, request, mine.signal);
-        if (!isOver && mine === control) setState({ key, data, atMs: Date.now() });
+        const data = await call(method, request, ownController.signal);
+        if (!isUnmounted && ownController === controller) setState({ key, data, atMs: Date.now() });
       } catch (error) {
-        if (isOver || mine !== control || error.name === "AbortError") return;
-        setState(before => (before.key === key ? { ...before, error } : { key, error }));
+        if (isUnmounted || ownController !== controller || error.name === "AbortError") return;
+        setState(previous => (previous.key === key ? { ...previous, error } : { key, error }));
       }
-      if (!isOver && everyMs) timer = setTimeout(() => document.hidden || ask(), everyMs);
+      if (!isUnmounted && intervalMs) timer = setTimeout(() => document.hidden || load(), intervalMs);
     };
     run.current = () => {
       clearTimeout(timer);
-      timer = setTimeout(ask, Math.max(0, last + PAUSE_MS - Date.now()));
+      timer = setTimeout(load, Math.max(0, lastCallMs + MIN_REFRESH_INTERVAL_MS - Date.now()));
     };
-    ask();
+    load();
     return () => {
-      isOver = true;
+      isUnmounted = true;
       clearTimeout(timer);
-      control?.abort();
+      controller?.abort();
     };
   }, [key]);
   useLive(name => {
     if (name === "change" || (name === "live" && live.isOn)) run.current();
   });
-  return { ...state, isOld: state.key !== key, again: () => run.current() };
+  return { ...state, isOld: state.key !== key, refresh: () => run.current() };
 }

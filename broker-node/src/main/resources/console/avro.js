@@ -1,16 +1,24 @@
-// Avro's binary form, as JSON. Unions show the value alone, times and decimals as people write them.
-import { End, ofBytes, ofDay, ofDouble, ofFloat, ofTime, Source } from "./binary.js";
+// Decodes Avro's binary encoding to JSON. A union is shown as its bare value, and logical types in readable form.
+import {
+  EndOfInput,
+  bytesToJson,
+  timeOfDayToJson,
+  readDouble,
+  readFloat,
+  timestampToJson,
+  ByteReader,
+} from "./binary.js";
 
-const text = from => JSON.stringify(new TextDecoder().decode(from.take(Number(from.zigzag()))));
+const text = input => JSON.stringify(new TextDecoder().decode(input.take(Number(input.zigzag()))));
 const PRIMITIVES = {
   null: (_, out) => out.push("null"),
-  boolean: (from, out) => out.push(String(from.take(1)[0] === 1)),
-  int: (from, out) => out.push(String(from.zigzag())),
-  long: (from, out) => out.push(String(from.zigzag())),
-  float: (from, out) => out.push(ofFloat(from)),
-  double: (from, out) => out.push(ofDouble(from)),
-  bytes: (from, out) => out.push(ofBytes(from.take(Number(from.zigzag())))),
-  string: (from, out) => out.push(text(from)),
+  boolean: (input, out) => out.push(String(input.take(1)[0] === 1)),
+  int: (input, out) => out.push(String(input.zigzag())),
+  long: (input, out) => out.push(String(input.zigzag())),
+  float: (input, out) => out.push(readFloat(input)),
+  double: (input, out) => out.push(readDouble(input)),
+  bytes: (input, out) => out.push(bytesToJson(input.take(Number(input.zigzag())))),
+  string: (input, out) => out.push(text(input)),
 };
 const TIMES = { "timestamp-millis": 1000n, "timestamp-micros": 1000000n, "timestamp-nanos": 1000000000n };
 
@@ -24,32 +32,35 @@ function decimal(bytes, scale = 0) {
 function logical({ type, logicalType, size, scale }) {
   const perSecond = TIMES[logicalType?.replace("local-", "")],
     zone = logicalType?.startsWith("local-") ? "" : "Z";
-  if (type === "long" && perSecond) return (from, out) => out.push(ofTime(from.zigzag(), perSecond, zone));
+  if (type === "long" && perSecond) return (input, out) => out.push(timestampToJson(input.zigzag(), perSecond, zone));
   if (type === "int" && logicalType === "date")
-    return (from, out) => out.push(ofTime(from.zigzag() * 86400n, 1n).replace(/T.*Z/, ""));
-  if (type === "int" && logicalType === "time-millis") return (from, out) => out.push(ofDay(from.zigzag(), 1000n));
-  if (type === "long" && logicalType === "time-micros") return (from, out) => out.push(ofDay(from.zigzag(), 1000000n));
+    return (input, out) => out.push(timestampToJson(input.zigzag() * 86400n, 1n).replace(/T.*Z/, ""));
+  if (type === "int" && logicalType === "time-millis")
+    return (input, out) => out.push(timeOfDayToJson(input.zigzag(), 1000n));
+  if (type === "long" && logicalType === "time-micros")
+    return (input, out) => out.push(timeOfDayToJson(input.zigzag(), 1000000n));
   if (logicalType === "decimal" && type === "bytes")
-    return (from, out) => out.push(decimal(from.take(Number(from.zigzag())), scale));
-  if (logicalType === "decimal" && type === "fixed") return (from, out) => out.push(decimal(from.take(size), scale));
+    return (input, out) => out.push(decimal(input.take(Number(input.zigzag())), scale));
+  if (logicalType === "decimal" && type === "fixed") return (input, out) => out.push(decimal(input.take(size), scale));
   return undefined;
 }
 
-// Blocks of items, each with its count; a negative one has its length in bytes behind it.
-function items(from, out, open, one, close) {
+// Reads the blocks of an array or map. Each starts with its item count; a negative count is followed by the block's
+// size in bytes.
+function items(input, out, open, readItem, close) {
   out.push(open);
   for (let isFirst = true; ;) {
-    let n = from.zigzag();
+    let n = input.zigzag();
     if (n === 0n) break;
     if (n < 0n) {
-      from.zigzag();
+      input.zigzag();
       n = -n;
     }
     for (; n > 0n; n--) {
-      from.count();
+      input.count();
       if (!isFirst) out.push(",");
       isFirst = false;
-      one(from, out);
+      readItem(input, out);
     }
   }
   out.push(close);
@@ -57,89 +68,89 @@ function items(from, out, open, one, close) {
 
 export function avro(schema, references = []) {
   const names = new Map();
-  // The name with its space; one that has dots has its own.
-  const full = (name, space) => (name.includes(".") || !space ? name : `${space}.${name}`);
-  const named = (of, space, reader) => {
-    const name = full(of.name, of.namespace ?? space);
+  // Returns the full name. A name with dots already includes its namespace.
+  const fullName = (name, namespace) => (name.includes(".") || !namespace ? name : `${namespace}.${name}`);
+  const register = (definition, namespace, reader) => {
+    const name = fullName(definition.name, definition.namespace ?? namespace);
     names.set(name, reader);
     return name.slice(0, Math.max(0, name.lastIndexOf(".")));
   };
-  function reader(of, space) {
-    if (typeof of === "string") {
-      // It may be said further on what the name means.
+  function reader(definition, namespace) {
+    if (typeof definition === "string") {
+      // Resolve the name lazily, because it may be defined later.
       return (
-        PRIMITIVES[of] ||
-        ((from, out) => {
-          const found = names.get(full(of, space)) || names.get(of);
-          if (!found) throw new Error(`the schema does not say what ${of} is`);
-          found(from, out);
+        PRIMITIVES[definition] ||
+        ((input, out) => {
+          const found = names.get(fullName(definition, namespace)) || names.get(definition);
+          if (!found) throw new Error(`the schema does not define ${definition}`);
+          found(input, out);
         })
       );
     }
-    if (Array.isArray(of)) {
-      const branches = of.map(each => reader(each, space));
-      return (from, out) => {
-        const branch = branches[Number(from.zigzag())];
-        if (!branch) throw new Error("this is not what the schema says");
-        branch(from, out);
+    if (Array.isArray(definition)) {
+      const branches = definition.map(each => reader(each, namespace));
+      return (input, out) => {
+        const branch = branches[Number(input.zigzag())];
+        if (!branch) throw new Error("the value does not match the schema");
+        branch(input, out);
       };
     }
-    if (of.type === "record" || of.type === "error") {
+    if (definition.type === "record" || definition.type === "error") {
       let fields = [];
-      const record = (from, out) => {
-        from.count();
+      const record = (input, out) => {
+        input.count();
         out.push("{");
         fields.forEach(([name, read], i) => {
           out.push((i ? "," : "") + JSON.stringify(name) + ":");
-          read(from, out);
+          read(input, out);
         });
         out.push("}");
       };
-      const inside = named(of, space, record);
-      fields = of.fields.map(each => [each.name, reader(each.type, inside)]);
+      const innerNamespace = register(definition, namespace, record);
+      fields = definition.fields.map(each => [each.name, reader(each.type, innerNamespace)]);
       return record;
     }
-    if (of.type === "enum") {
-      const symbol = (from, out) => out.push(JSON.stringify(of.symbols[Number(from.zigzag())] ?? null));
-      named(of, space, symbol);
+    if (definition.type === "enum") {
+      const symbol = (input, out) => out.push(JSON.stringify(definition.symbols[Number(input.zigzag())] ?? null));
+      register(definition, namespace, symbol);
       return symbol;
     }
-    if (of.type === "fixed") {
-      const fixed = logical(of) || ((from, out) => out.push(ofBytes(from.take(of.size))));
-      named(of, space, fixed);
+    if (definition.type === "fixed") {
+      const fixed = logical(definition) || ((input, out) => out.push(bytesToJson(input.take(definition.size))));
+      register(definition, namespace, fixed);
       return fixed;
     }
-    if (of.type === "array") {
-      const one = reader(of.items, space);
-      return (from, out) => items(from, out, "[", one, "]");
+    if (definition.type === "array") {
+      const readItem = reader(definition.items, namespace);
+      return (input, out) => items(input, out, "[", readItem, "]");
     }
-    if (of.type === "map") {
-      const one = reader(of.values, space);
-      return (from, out) =>
+    if (definition.type === "map") {
+      const readItem = reader(definition.values, namespace);
+      return (input, out) =>
         items(
-          from,
+          input,
           out,
           "{",
           () => {
-            out.push(text(from) + ":");
-            one(from, out);
+            out.push(text(input) + ":");
+            readItem(input, out);
           },
           "}",
         );
     }
-    return logical(of) || reader(of.type, space);
+    return logical(definition) || reader(definition.type, namespace);
   }
   references.forEach(each => reader(JSON.parse(each), ""));
-  const whole = /^\s*["[{]/.test(schema) ? JSON.parse(schema) : schema,
-    value = reader(whole, "");
-  // Where bytes are all there is, serialisers leave their length out.
-  if (whole === "bytes" || (whole.type === "bytes" && !whole.logicalType)) return ofBytes;
+  const root = /^\s*["[{]/.test(schema) ? JSON.parse(schema) : schema,
+    value = reader(root, "");
+  // Serializers omit the length prefix if the whole schema is `bytes`.
+  if (root === "bytes" || (root.type === "bytes" && !root.logicalType)) return bytesToJson;
   return bytes => {
     const out = [];
     try {
-      value(new Source(bytes), out);
+      value(new ByteReader(bytes), out);
     } catch (e) {
-      if (!(e instanceof End)) throw e;
+      if (!(e instanceof EndOfInput)) throw e;
     }
     return out.join("");
   };

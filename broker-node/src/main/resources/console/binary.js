@@ -1,16 +1,16 @@
-// Bytes from front to back, and what they hold as JSON texts. Numbers of 64 bits stay exact.
+// Helpers that decode binary values to JSON text, for Avro and Protobuf. 64-bit numbers keep their precision.
 import { textOf } from "./bytes.js";
 
-// There is no more. What was read until then is shown.
-export class End extends Error {
+// Thrown at the end of the input or at the limit of values. Callers display what was decoded until then.
+export class EndOfInput extends Error {
   constructor() {
-    super("it ends early");
+    super("the value ends unexpectedly");
   }
 }
 
-const VALUES_MAX = 200000;
+const MAX_VALUES = 200000;
 
-export class Source {
+export class ByteReader {
   constructor(bytes) {
     Object.assign(this, { bytes, at: 0, values: 0, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length) });
   }
@@ -18,16 +18,16 @@ export class Source {
     return this.at >= this.bytes.length;
   }
   take(n) {
-    if (n < 0) throw new Error("this is not what the schema says");
+    if (n < 0) throw new Error("the value does not match the schema");
     if (this.at + n > this.bytes.length) {
       this.at = this.bytes.length;
-      throw new End();
+      throw new EndOfInput();
     }
     return this.bytes.subarray(this.at, (this.at += n));
   }
-  // Lists of nothing may claim to be endless.
+  // Limits the number of values, because an array of zero-length items can declare any length.
   count() {
-    if (++this.values > VALUES_MAX) throw new End();
+    if (++this.values > MAX_VALUES) throw new EndOfInput();
   }
   varint() {
     let n = 0n;
@@ -36,7 +36,7 @@ export class Source {
       n |= BigInt(b & 127) << shift;
       if (b < 128) return n;
     }
-    throw new Error("this is not what the schema says");
+    throw new Error("the value does not match the schema");
   }
   zigzag() {
     const n = this.varint();
@@ -50,24 +50,24 @@ export class Source {
 }
 
 const hexOf = bytes => [...bytes].map(b => b.toString(16).padStart(2, "0")).join("");
-export const ofBytes = bytes => JSON.stringify(textOf(bytes) ?? hexOf(bytes));
+export const bytesToJson = bytes => JSON.stringify(textOf(bytes) ?? hexOf(bytes));
 const plain = n => (Number.isFinite(n) ? (Object.is(n, -0) ? "-0.0" : String(n)) : `"${n}"`);
-export const ofDouble = from => plain(from.number("Float64", 8));
-// As few digits as tell it from its neighbours.
-export function ofFloat(from) {
-  const n = from.number("Float32", 4);
+export const readDouble = input => plain(input.number("Float64", 8));
+// Reads a float and formats it with the fewest digits that identify it.
+export function readFloat(input) {
+  const n = input.number("Float32", 4);
   for (let digits = 6; digits < 9; digits++)
     if (Math.fround(Number(n.toPrecision(digits))) === n) return plain(Number(n.toPrecision(digits)));
   return plain(n);
 }
-// A time of day, with the parts of a second that it was written with.
-export const ofDay = (n, perSecond) => ofTime(n, perSecond, "").replace(/^"[^T]*T/, '"');
-// A time as text, with as many digits behind the second as it was written with.
-export function ofTime(n, perSecond, zone = "Z") {
+// Formats a time of day that is given in units of 1/`perSecond` seconds.
+export const timeOfDayToJson = (n, perSecond) => timestampToJson(n, perSecond, "").replace(/^"[^T]*T/, '"');
+// Formats a timestamp that is given in units of 1/`perSecond` seconds, keeping its precision.
+export function timestampToJson(n, perSecond, zone = "Z") {
   const rest = ((n % perSecond) + perSecond) % perSecond,
     date = new Date(Number((n - rest) / perSecond) * 1000);
   if (isNaN(date)) return String(n);
   const digits = String(perSecond).length - 1,
-    behind = digits ? "." + String(rest).padStart(digits, "0") : "";
-  return `"${date.toISOString().slice(0, 19)}${behind}${zone}"`;
+    fraction = digits ? "." + String(rest).padStart(digits, "0") : "";
+  return `"${date.toISOString().slice(0, 19)}${fraction}${zone}"`;
 }

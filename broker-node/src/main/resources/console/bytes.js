@@ -1,5 +1,4 @@
-// What a record is made of: bytes, which may be text, and text, which may be JSON. Nothing is parsed
-// and written again: digits, order and spaces stay as they are stored.
+// Converts between bytes, Base64, hex and text, and tokenizes JSON without changing its digits, order or whitespace.
 
 export function fromBase64(text) {
   const raw = atob(text),
@@ -17,31 +16,31 @@ export function toBase64(bytes) {
 }
 export const toBytes = text => new TextEncoder().encode(text);
 
-// Text if the bytes are some; undefined: they are not.
-export function textOf(bytes, isCut = false) {
+// Decodes UTF-8 text. Returns undefined if the bytes are invalid or contain control characters.
+export function textOf(bytes, isTruncated = false) {
   for (const b of bytes) if (b < 32 && b !== 9 && b !== 10 && b !== 13) return undefined;
   try {
-    // A cut may go through the middle of a character.
-    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes, { stream: isCut });
+    // Truncation can split a character.
+    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes, { stream: isTruncated });
   } catch {
     return undefined;
   }
 }
-const two = n => n.toString(16).padStart(2, "0");
-export const hex = (bytes, most = 48) =>
-  [...bytes.subarray(0, most)].map(two).join(" ") + (bytes.length > most ? " …" : "");
-export function dump(bytes) {
+const hexByte = n => n.toString(16).padStart(2, "0");
+export const hex = (bytes, maxBytes = 48) =>
+  [...bytes.subarray(0, maxBytes)].map(hexByte).join(" ") + (bytes.length > maxBytes ? " …" : "");
+export function hexDump(bytes) {
   const lines = [];
   for (let i = 0; i < Math.min(bytes.length, 4096); i += 16) {
     const line = bytes.subarray(i, i + 16);
     lines.push(
-      `${i.toString(16).padStart(6, "0")}  ${[...line].map(two).join(" ").padEnd(47)}  ${[...line].map(b => (b > 31 && b < 127 ? String.fromCharCode(b) : "·")).join("")}`,
+      `${i.toString(16).padStart(6, "0")}  ${[...line].map(hexByte).join(" ").padEnd(47)}  ${[...line].map(b => (b > 31 && b < 127 ? String.fromCharCode(b) : "·")).join("")}`,
     );
   }
   return lines.join("\n");
 }
-// Serialisers of registries put a zero and the schema's number before the value.
-export function schemaOf(bytes) {
+// Returns the schema id of a value in the schema registry wire format (a zero byte and a 4-byte id), or undefined.
+export function schemaIdOf(bytes) {
   const id = bytes.length >= 5 && bytes[0] === 0 ? new DataView(bytes.buffer, bytes.byteOffset).getInt32(1) : 0;
   return id > 0 ? id : undefined;
 }
@@ -49,19 +48,19 @@ export function schemaOf(bytes) {
 const TOKEN =
   /\s*(?:([{}[\],:])|("(?:[^"\\\u0000-\u001f]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*")|(-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)|(true|false|null))/y;
 
-// The tokens of a JSON text, each with how deep it is; undefined: it is none. Of a text that was cut,
-// what there is.
-export function tokens(text, isCut = false) {
+// Returns the tokens of a JSON text with their nesting depth, or undefined if it is not valid JSON. With `isTruncated`,
+// returns the tokens of a valid prefix.
+export function tokens(text, isTruncated = false) {
   const found = [],
     open = [];
-  let wants = "value";
+  let expected = "value";
   TOKEN.lastIndex = 0;
-  while (wants !== "end") {
+  while (expected !== "end") {
     const at = TOKEN.lastIndex,
       hit = TOKEN.exec(text);
     if (!hit) {
-      if (!isCut || found.length < 2) return undefined;
-      const partial = wants === "value" && /^\s*"(.*)$/s.exec(text.slice(at));
+      if (!isTruncated || found.length < 2) return undefined;
+      const partial = expected === "value" && /^\s*"(.*)$/s.exec(text.slice(at));
       return partial ? [...found, { kind: "value", text: `"${partial[1]}…"`, depth: open.length, at }] : found;
     }
     const [, mark, string, number, word] = hit,
@@ -69,31 +68,31 @@ export function tokens(text, isCut = false) {
     let kind = "value",
       next = open.length ? "more" : "end";
     if (mark === "{" || mark === "[") {
-      if (wants !== "value" && wants !== "value or ]") return undefined;
+      if (expected !== "value" && expected !== "value or ]") return undefined;
       open.push(mark);
       kind = "open";
       next = mark === "{" ? "name or }" : "value or ]";
     } else if (mark === "}" || mark === "]") {
-      if (!(wants === "more" || wants.endsWith(" or " + mark)) || open.pop() !== (mark === "}" ? "{" : "["))
+      if (!(expected === "more" || expected.endsWith(" or " + mark)) || open.pop() !== (mark === "}" ? "{" : "["))
         return undefined;
       kind = "close";
       next = open.length ? "more" : "end";
     } else if (mark === ",") {
-      if (wants !== "more") return undefined;
+      if (expected !== "more") return undefined;
       kind = "mark";
       next = open.at(-1) === "{" ? "name" : "value";
     } else if (mark === ":") {
-      if (wants !== ":") return undefined;
+      if (expected !== ":") return undefined;
       kind = "mark";
       next = "value";
-    } else if (wants === "name" || wants === "name or }") {
+    } else if (expected === "name" || expected === "name or }") {
       if (string === undefined) return undefined;
       kind = "name";
       next = ":";
-    } else if (wants !== "value" && wants !== "value or ]") return undefined;
+    } else if (expected !== "value" && expected !== "value or ]") return undefined;
     found.push({ kind, text: mark ?? string ?? number ?? word, depth: kind === "close" ? depth - 1 : depth, at });
-    wants = next;
+    expected = next;
   }
   // The payload of an envelope is followed by the brace that closes the envelope.
-  return (isCut ? /^\s*(\}\s*)?$/ : /^\s*$/).test(text.slice(TOKEN.lastIndex)) ? found : undefined;
+  return (isTruncated ? /^\s*(\}\s*)?$/ : /^\s*$/).test(text.slice(TOKEN.lastIndex)) ? found : undefined;
 }

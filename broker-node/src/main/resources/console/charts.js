@@ -1,43 +1,43 @@
-// uPlot in the console's colours, drawn again when they change.
+// Time-series charts, drawn with uPlot in the colors of the current theme.
 import { html, useEffect, useRef } from "./preact.js";
-import { minute } from "./words.js";
+import { minute } from "./format.js";
 
 let loaded;
 const load = () =>
-  (loaded ??= new Promise((done, failed) => {
+  (loaded ??= new Promise((resolve, reject) => {
     const script = Object.assign(document.createElement("script"), {
       src: "uplot.js",
-      onload: () => done(window.uPlot),
-      onerror: failed,
+      onload: () => resolve(window.uPlot),
+      onerror: reject,
     });
     document.head.append(script);
   }));
 
-function colour(name) {
+function color(name) {
   const probe = document.body.appendChild(document.createElement("i"));
   probe.style.color = `var(--${name})`;
-  const found = getComputedStyle(probe).color;
+  const value = getComputedStyle(probe).color;
   probe.remove();
-  return found;
+  return value;
 }
-const short = v => (v >= 1e6 ? v / 1e6 + " M" : v >= 1e3 ? v / 1e3 + " k" : String(Number(v.toPrecision(3))));
+const abbreviate = v => (v >= 1e6 ? v / 1e6 + " M" : v >= 1e3 ? v / 1e3 + " k" : String(Number(v.toPrecision(3))));
 
-function draw(uPlot, at, times, series, onPoint, least, ceiling) {
+function draw(uPlot, container, times, series, onPoint, minScale, ceiling) {
   const axis = {
-    stroke: colour("soft"),
+    stroke: color("muted"),
     font: "11px system-ui",
     ticks: { show: false },
-    grid: { stroke: colour("line"), width: 1 },
+    grid: { stroke: color("line"), width: 1 },
   };
   const fill = c => c.replace("rgb", "rgba").replace(")", ", .14)");
   return new uPlot(
     {
-      width: at.clientWidth,
-      height: at.clientHeight,
+      width: container.clientWidth,
+      height: container.clientHeight,
       legend: { show: false },
       padding: [8, 12, 0, 0],
       cursor: { y: false, points: { size: 6 }, drag: { x: false } },
-      scales: { y: { range: (_, __, most) => [0, Math.max(Math.min(most, ceiling), least) * 1.12] } },
+      scales: { y: { range: (_, __, max) => [0, Math.max(Math.min(max, ceiling), minScale) * 1.12] } },
       axes: [
         {
           ...axis,
@@ -47,56 +47,56 @@ function draw(uPlot, at, times, series, onPoint, least, ceiling) {
           incrs: [60, 300, 600, 900, 1800, 3600],
           values: (_, all) => all.map(t => minute(t * 1000)),
         },
-        { ...axis, size: 52, space: 34, values: (_, all) => all.map(short) },
+        { ...axis, size: 52, space: 34, values: (_, all) => all.map(abbreviate) },
       ],
       series: [
         {},
         ...series.map(each => ({
           label: each.label,
-          stroke: colour(each.colour),
+          stroke: color(each.color),
           width: 1.5,
           points: { show: false },
-          fill: series.length === 1 ? fill(colour(each.colour)) : undefined,
+          fill: series.length === 1 ? fill(color(each.color)) : undefined,
         })),
       ],
       hooks: { setCursor: [chart => onPoint?.(chart.cursor.idx ?? undefined)] },
     },
     [times, ...series.map(each => each.values)],
-    at,
+    container,
   );
 }
 
-// @param times in seconds
-// @param ceiling values above it do not enlarge the scale
-export function Chart({ times, series, label, onPoint, least = 1, ceiling = Infinity }) {
-  const at = useRef(),
+// A line chart. `times` are in epoch seconds. The y-axis extends at least to `minScale`, and values above `ceiling` do
+// not enlarge it.
+export function Chart({ times, series, label, onPoint, minScale = 1, ceiling = Infinity }) {
+  const container = useRef(),
     chart = useRef();
-  const make = async () => {
+  const redraw = async () => {
     const uPlot = await load();
     chart.current?.destroy();
     chart.current =
-      at.current && times.length > 1
-        ? draw(uPlot, at.current, times, series, onPoint, Number(least), ceiling)
+      container.current && times.length > 1
+        ? draw(uPlot, container.current, times, series, onPoint, Number(minScale), ceiling)
         : undefined;
   };
-  const newest = useRef();
-  newest.current = make;
+  const latestRedraw = useRef();
+  latestRedraw.current = redraw;
   useEffect(() => {
-    make();
+    redraw();
   }, [times.at(-1), times.length]);
   useEffect(() => {
-    const again = () => newest.current(),
+    const onChange = () => latestRedraw.current(),
       dark = matchMedia("(prefers-color-scheme: dark)"),
-      width = new ResizeObserver(([of]) => of.contentRect.width !== chart.current?.width && again());
-    width.observe(at.current);
-    addEventListener("paint", again);
-    dark.addEventListener("change", again);
+      resizeObserver = new ResizeObserver(([entry]) => entry.contentRect.width !== chart.current?.width && onChange());
+    resizeObserver.observe(container.current);
+    addEventListener("redraw", onChange);
+    dark.addEventListener("change", onChange);
     return () => {
-      width.disconnect();
-      removeEventListener("paint", again);
-      dark.removeEventListener("change", again);
+      resizeObserver.disconnect();
+      removeEventListener("redraw", onChange);
+      dark.removeEventListener("change", onChange);
       chart.current?.destroy();
     };
   }, []);
-  return html`<div class="chart" ref=${at} role="img" aria-label=${label}>${times.length > 1 ? "" : html`<p class="empty">The curve begins in half a minute.</p>`}</div>`;
+  return html`<div class="chart" ref=${container} role="img" aria-label=${label}>${times.length > 1 ? "" : html`<p class="empty">Collecting data. The chart appears in about 30 seconds.</p>`}</div>`;
 }

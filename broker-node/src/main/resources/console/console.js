@@ -1,9 +1,9 @@
-// The frame: which page is shown, keys, and what holds everywhere.
+// The console's entry point: routing, navigation, keyboard shortcuts and preferences.
 import { html, render, useEffect, useState } from "./preact.js";
 import { live, useCall, useLive } from "./api.js";
-import { here, link, StaleNotice, Time } from "./parts.js";
-import { exact, zone } from "./words.js";
-import { Find, Keys } from "./find.js";
+import { currentRoute, link, StaleNotice, Time } from "./components.js";
+import { exactTime, plural, zone } from "./format.js";
+import { GoToDialog, ShortcutsDialog } from "./find.js";
 import { Overview } from "./overview.js";
 import { Topics } from "./topics.js";
 import { Topic } from "./topic.js";
@@ -12,32 +12,39 @@ import { Group } from "./group.js";
 import { Nodes } from "./nodes.js";
 import { History } from "./history.js";
 
-// A page: its title, its key after g, its picture in the menu; without a picture it is below another one.
+// The pages by route. `key` is the shortcut after "g", and `subject` is the kind of finding that the menu badge counts.
+// A page without an icon has no menu entry and highlights its `parent` instead.
 export const PAGES = {
-  overview: { title: "Overview", key: "o", shows: Overview, icon: html`<path d="M2 10.5h2.5l2-6 3 8 2-5H14"/>` },
-  topics: { title: "Topics", key: "t", shows: Topics, of: "topic", icon: html`<path d="M2 4h12M2 8h8M2 12h10"/>` },
+  overview: { title: "Overview", key: "o", component: Overview, icon: html`<path d="M2 10.5h2.5l2-6 3 8 2-5H14"/>` },
+  topics: {
+    title: "Topics",
+    key: "t",
+    component: Topics,
+    subject: "topic",
+    icon: html`<path d="M2 4h12M2 8h8M2 12h10"/>`,
+  },
   groups: {
     title: "Groups",
     key: "g",
-    shows: Groups,
-    of: "group",
+    component: Groups,
+    subject: "group",
     icon: html`<path d="M2 3.5 7 8l-5 4.5M7 8h3"/><circle cx="12" cy="8" r="2"/>`,
   },
   nodes: {
     title: "Nodes",
     key: "n",
-    shows: Nodes,
-    of: "node",
+    component: Nodes,
+    subject: "node",
     icon: html`<rect x="2" y="2.5" width="12" height="4.5" rx="1"/><rect x="2" y="9" width="12" height="4.5" rx="1"/><path d="M4.5 4.75h.01M4.5 11.25h.01"/>`,
   },
   history: {
     title: "History",
     key: "h",
-    shows: History,
+    component: History,
     icon: html`<circle cx="8" cy="8" r="5.75"/><path d="M8 4.75V8l2.25 1.5"/>`,
   },
-  topic: { under: "topics", shows: Topic },
-  group: { under: "groups", shows: Group },
+  topic: { parent: "topics", component: Topic },
+  group: { parent: "groups", component: Group },
 };
 
 const store = (key, value) => {
@@ -50,32 +57,32 @@ const store = (key, value) => {
 zone.isLocal = store("times") === "local";
 if (store("theme")) document.documentElement.dataset.theme = store("theme");
 
-function turnTheme() {
+function toggleTheme() {
   const root = document.documentElement,
     isDark =
       root.dataset.theme === "dark" || (!root.dataset.theme && matchMedia("(prefers-color-scheme: dark)").matches);
   root.dataset.theme = store("theme", isDark ? "light" : "dark");
-  dispatchEvent(new Event("paint"));
+  dispatchEvent(new Event("redraw"));
 }
 
-const $ = (s, at = document) => at.querySelector(s);
-const step = by => () => {
+const $ = (s, root = document) => root.querySelector(s);
+const moveFocus = delta => () => {
   const rows = [...document.querySelectorAll("main tbody tr")].map(row => $("a, button", row)).filter(Boolean);
-  const at = rows.findIndex(each => each.closest("tr").contains(document.activeElement));
-  rows[Math.max(0, Math.min(rows.length - 1, at + by))]?.focus();
+  const index = rows.findIndex(each => each.closest("tr").contains(document.activeElement));
+  rows[Math.max(0, Math.min(rows.length - 1, index + delta))]?.focus();
 };
 
-// One list is the behaviour and the help.
-const keys = open => [
+// Defines both the keyboard shortcuts and their help text.
+const shortcuts = open => [
   [
     "/",
-    "Filter this page; where there is no filter, go to",
+    "Filter this page, or open “Go to” if it has no filter",
     () => ($("main [type=search]") ? $("main [type=search]").focus() : open("find")),
   ],
-  ["j", "Next row", step(1)],
-  ["k", "Row before", step(-1)],
+  ["j", "Next row", moveFocus(1)],
+  ["k", "Previous row", moveFocus(-1)],
   ["Enter", "Open the row"],
-  ["l", "Live on or off", () => $("[data-live]")?.click()],
+  ["l", "Turn live records on or off", () => $("[data-live]")?.click()],
   ...Object.entries(PAGES)
     .filter(([, page]) => page.key)
     .map(([name, page]) => [
@@ -86,112 +93,112 @@ const keys = open => [
       },
     ]),
   ["Ctrl K", "Go to a topic, group, node or page"],
-  ["Esc", "Leave the field, close the dialog"],
-  ["?", "These keys", () => open("keys")],
+  ["Esc", "Leave the field or close the dialog"],
+  ["?", "Show keyboard shortcuts", () => open("keys")],
 ];
 
-let before = "";
-function useKeys(open) {
+let keyPrefix = "";
+function useShortcuts(open) {
   useEffect(() => {
-    const list = keys(open);
-    const act = e => {
-      const isBusy = $("dialog[open]");
-      if ((e.ctrlKey || e.metaKey) && e.key === "k" && !isBusy) {
+    const list = shortcuts(open);
+    const onKeyDown = e => {
+      const isDialogOpen = $("dialog[open]");
+      if ((e.ctrlKey || e.metaKey) && e.key === "k" && !isDialogOpen) {
         e.preventDefault();
         return open("find");
       }
       const isTyping = e.target.matches?.("input:not([type=checkbox], [type=radio]), select, textarea");
       if (isTyping && e.key === "Escape") e.target.blur();
-      if (isTyping || e.ctrlKey || e.metaKey || e.altKey || isBusy || (store("keys") === "off" && e.key !== "?"))
+      if (isTyping || e.ctrlKey || e.metaKey || e.altKey || isDialogOpen || (store("keys") === "off" && e.key !== "?"))
         return;
-      const hit = list.find(([key]) => key === before + e.key) || list.find(([key]) => key === e.key);
-      before = e.key === "g" && !before ? "g " : "";
-      if (hit?.[2] && !(before && hit[0] === "g")) {
+      const shortcut = list.find(([key]) => key === keyPrefix + e.key) || list.find(([key]) => key === e.key);
+      keyPrefix = e.key === "g" && !keyPrefix ? "g " : "";
+      if (shortcut?.[2] && !(keyPrefix && shortcut[0] === "g")) {
         e.preventDefault();
-        hit[2]();
+        shortcut[2]();
       }
     };
-    addEventListener("keydown", act);
-    return () => removeEventListener("keydown", act);
+    addEventListener("keydown", onKeyDown);
+    return () => removeEventListener("keydown", onKeyDown);
   }, []);
 }
 
-function Menu({ at, findings }) {
-  const ill = kind => findings.filter(each => each[kind] !== undefined);
+function Menu({ current, findings }) {
+  const findingsFor = kind => findings.filter(each => each[kind] !== undefined);
   return html`<nav aria-label="Pages">${Object.entries(PAGES)
     .filter(([, page]) => page.icon)
     .map(([name, page]) => {
-      const found = page.of ? ill(page.of) : [],
+      const found = page.subject ? findingsFor(page.subject) : [],
         isBroken = found.some(each => each.severity === "SEVERITY_BROKEN");
-      return html`<a key=${name} href=${link(name)} aria-current=${name === at ? "page" : undefined}><svg class="i" viewBox="0 0 16 16" aria-hidden="true">${page.icon}</svg> ${page.title}
-      ${found.length ? html`<span data-s=${isBroken ? "broken" : "degraded"} title="${found.length} to look at">${found.length}</span>` : ""}</a>`;
+      return html`<a key=${name} href=${link(name)} aria-current=${name === current ? "page" : undefined}><svg class="i" viewBox="0 0 16 16" aria-hidden="true">${page.icon}</svg> ${page.title}
+      ${found.length ? html`<span data-status=${isBroken ? "broken" : "degraded"} title=${plural(found.length, "finding")}>${found.length}</span>` : ""}</a>`;
     })}</nav>`;
 }
 
-function Foot({ node, onOpen, onZone }) {
-  return html`<div class="foot">
-    <div role="status">${live.isOn ? html`<span data-s="well">Live</span><span class="opt">${node === undefined ? "" : `, from node ${node}`}</span>` : live.isWaiting ? html`<span data-s="idle">Every 5 s</span>: other windows are live` : html`<span data-s="unknown">Not live</span> since <${Time} ms=${live.sinceMs} as=${exact}/>`}</div>
-    <div class="row"><button title="Light or dark" onClick=${turnTheme}>Theme</button> <button title=${zone.isLocal ? "Times are yours; press for UTC" : "Times are UTC; press for yours"} onClick=${onZone}>${zone.isLocal ? "Local" : "UTC"}</button> <button class="opt" aria-label="Keys" onClick=${() => onOpen("keys")}>?</button></div>
+function Footer({ node, onOpen, onZone }) {
+  return html`<div class="footer">
+    <div role="status">${live.isOn ? html`<span data-status="healthy">Live</span><span class="wide-only">${node === undefined ? "" : `, from node ${node}`}</span>` : live.isWaiting ? html`<span data-status="idle">Polling every 5 s</span>: other windows use the live connections` : html`<span data-status="unknown">Not live</span> since <${Time} ms=${live.sinceMs} as=${exactTime}/>`}</div>
+    <div class="row"><button title="Switch between light and dark" onClick=${toggleTheme}>Theme</button> <button title=${zone.isLocal ? "Showing local time. Switch to UTC" : "Showing UTC. Switch to local time"} onClick=${onZone}>${zone.isLocal ? "Local" : "UTC"}</button> <button class="wide-only" aria-label="Keyboard shortcuts" onClick=${() => onOpen("keys")}>?</button></div>
   </div>`;
 }
 
 function Console() {
-  const [at, setAt] = useState(here),
+  const [route, setRoute] = useState(currentRoute),
     [dialog, open] = useState(),
-    [, paint] = useState(0);
+    [, rerender] = useState(0);
   const health = useCall("ExplainService/ExplainCluster");
   useEffect(() => {
-    const moved = () => setAt(here());
-    addEventListener("hashchange", moved);
-    return () => removeEventListener("hashchange", moved);
+    const onHashChange = () => setRoute(currentRoute());
+    addEventListener("hashchange", onHashChange);
+    return () => removeEventListener("hashchange", onHashChange);
   }, []);
   useLive(name => {
-    if (name === "live" || name === "waits") paint(n => n + 1);
+    if (name === "live" || name === "waiting") rerender(n => n + 1);
   });
-  useKeys(open);
-  const page = PAGES[at.page] || PAGES.overview,
-    name = PAGES[at.page] ? at.page : "overview";
+  useShortcuts(open);
+  const page = PAGES[route.page] || PAGES.overview,
+    name = PAGES[route.page] ? route.page : "overview";
   const findings = health.data?.findings || [],
-    toDo = findings.filter(each => each.actionRequired).length;
+    actionCount = findings.filter(each => each.actionRequired).length;
   const subject =
     name === "overview"
       ? health.error
-        ? "No answer"
-        : toDo
-          ? `${toDo} ${toDo === 1 ? "needs" : "need"} you`
+        ? "No response"
+        : actionCount
+          ? `${plural(actionCount, "problem requires", "problems require")} action`
           : findings.length
-            ? "Mends itself"
+            ? "Recovering"
             : health.data?.status === "HEALTH_STATUS_HEALTHY"
-              ? "All is well"
+              ? "Healthy"
               : "Health unknown"
-      : at.values.name || page.title;
+      : route.values.name || page.title;
   useEffect(() => {
-    document.title = `${toDo && name !== "overview" ? `(${toDo}) ` : ""}${subject} · ${location.hostname} · Weir`;
-  }, [subject, toDo]);
+    document.title = `${actionCount && name !== "overview" ? `(${actionCount}) ` : ""}${subject} · ${location.hostname} · Weir`;
+  }, [subject, actionCount]);
   useEffect(() => {
     $("#main").focus({ preventScroll: true });
     scrollTo(0, 0);
-  }, [at.page, at.values.name]);
-  const turnZone = () => {
+  }, [route.page, route.values.name]);
+  const toggleZone = () => {
     zone.isLocal = !zone.isLocal;
     store("times", zone.isLocal ? "local" : "utc");
-    dispatchEvent(new Event("paint"));
-    paint(n => n + 1);
+    dispatchEvent(new Event("redraw"));
+    rerender(n => n + 1);
   };
   return html`
     <a class="skip" href="#main" onClick=${e => {
       e.preventDefault();
       $("#main").focus();
     }}>Skip to content</a>
-    <header class="side">
+    <header class="sidebar">
       <a class="brand" href=${link("overview")}><svg viewBox="0 0 24 24" aria-hidden="true"><path d="M2 6h8c4.5 0 3 9 7.5 9H22M2 10h5.5c4.5 0 3 9 7.5 9h7"/></svg> <span>Weir <small>${location.hostname}</small></span></a>
-      <button class="opt" data-find onClick=${() => open("find")}>Go to <kbd>Ctrl K</kbd></button>
-      <${Menu} at=${page.under || name} findings=${findings}/>
-      <${Foot} node=${health.data?.nodeId} onOpen=${open} onZone=${turnZone}/>
+      <button class="wide-only" data-find onClick=${() => open("find")}>Go to <kbd>Ctrl K</kbd></button>
+      <${Menu} current=${page.parent || name} findings=${findings}/>
+      <${Footer} node=${health.data?.nodeId} onOpen=${open} onZone=${toggleZone}/>
     </header>
-    <main id="main" tabindex="-1">${name === "overview" ? "" : html`<${StaleNotice} health=${health}/>`}<${page.shows} key=${name + (at.values.name || "")} values=${at.values} health=${health}/></main>
-    ${dialog === "keys" && html`<${Keys} all=${keys(open)} isOn=${store("keys") !== "off"} onTurn=${isOn => store("keys", isOn ? "on" : "off")} onClose=${() => open()}/>`}
-    ${dialog === "find" && html`<${Find} pages=${PAGES} onClose=${() => open()}/>`}`;
+    <main id="main" tabindex="-1">${name === "overview" ? "" : html`<${StaleNotice} health=${health}/>`}<${page.component} key=${name + (route.values.name || "")} values=${route.values} health=${health}/></main>
+    ${dialog === "keys" && html`<${ShortcutsDialog} shortcuts=${shortcuts(open)} isOn=${store("keys") !== "off"} onToggle=${isOn => store("keys", isOn ? "on" : "off")} onClose=${() => open()}/>`}
+    ${dialog === "find" && html`<${GoToDialog} pages=${PAGES} onClose=${() => open()}/>`}`;
 }
 
 document.body.replaceChildren();

@@ -1,23 +1,37 @@
-// All groups, by how far they are behind.
+// The consumer group list, sorted by lag.
 import { html } from "./preact.js";
 import { useCall } from "./api.js";
-import { By, Choice, link, Pages, Search, show, Spark, State, Trouble, useSteady, Waiting } from "./parts.js";
-import { ago, count, duration, several } from "./words.js";
+import {
+  SortHeader,
+  FilterButtons,
+  link,
+  Pagination,
+  SearchInput,
+  setParams,
+  Sparkline,
+  Status,
+  ErrorBanner,
+  useStableOrder,
+  SkeletonRows,
+} from "./components.js";
+import { ago, count, duration, plural } from "./format.js";
 
-const MAX = 100;
-const KINDS = [
+const PAGE_SIZE = 100;
+const FILTERS = [
   ["", "All"],
-  ["GROUP_FILTER_FALLING_BEHIND", "Falls behind"],
+  ["GROUP_FILTER_FALLING_BEHIND", "Falling behind"],
   ["GROUP_FILTER_EMPTY", "Empty"],
 ];
 const STATES = {
   GROUP_STATE_EMPTY: ["idle", "empty"],
-  GROUP_STATE_RECONCILING: ["well", "reconciling"],
-  GROUP_STATE_STABLE: ["well", "stable"],
+  GROUP_STATE_RECONCILING: ["healthy", "rebalancing"],
+  GROUP_STATE_STABLE: ["healthy", "stable"],
 };
-export const GroupState = ({ of }) => {
-  const [is, word] = of.fallingBehind ? ["degraded", "falls behind"] : STATES[of.state] || ["unknown", "not known"];
-  return html`<${State} is=${is}>${word}</>`;
+export const GroupState = ({ group }) => {
+  const [kind, label] = group.fallingBehind
+    ? ["degraded", "falling behind"]
+    : STATES[group.state] || ["unknown", "unknown"];
+  return html`<${Status} kind=${kind}>${label}</>`;
 };
 
 // A lag of zero in some partitions says nothing about those without a committed offset or a leader.
@@ -31,31 +45,35 @@ export function Groups({ values }) {
     order: by || undefined,
     ascending: !!up,
     skip: Number(skip) || 0,
-    max: MAX,
+    max: PAGE_SIZE,
   };
   const { data, error, atMs } = useCall("ClusterStatusService/SearchGroups", request),
-    groups = useSteady(data && (data.groups || []), "group", JSON.stringify(request));
-  const sorted = { is: by, isUp: !!up, onSort: (order, isUp) => show({ by: order, up: isUp ? 1 : "", skip: "" }) };
+    groups = useStableOrder(data && (data.groups || []), "group", JSON.stringify(request));
+  const sortProps = {
+    currentOrder: by,
+    isAscending: !!up,
+    onSort: (order, isAscending) => setParams({ by: order, up: isAscending ? 1 : "", skip: "" }),
+  };
   return html`
-    <div class="head"><div><h1>Groups</h1><p>${data ? `${several(data.countsByFilter?.[0], "group")}${by ? "" : ", the furthest behind first, empty ones last"}` : " "}</p></div></div>
-    <${Trouble} of=${error} atMs=${atMs}/>
+    <div class="page-header"><div><h1>Groups</h1><p>${data ? `${plural(data.countsByFilter?.[0], "group")}${by ? "" : ", sorted by time lag, with empty groups last"}` : " "}</p></div></div>
+    <${ErrorBanner} error=${error} atMs=${atMs}/>
     <section class="panel">
-      <search class="row"><${Search} value=${q} hint="Filter by group or topic" label="Filter groups by group or topic" onInput=${text => show({ q: text, skip: "" })}/>
-        <${Choice} is=${kind} onChoose=${next => show({ kind: next, skip: "" })} all=${KINDS.map(([value, name], i) => [value, name, data && count(data.countsByFilter?.[i])])}/></search>
-      <table><thead><tr><${By} ...${sorted} order="GROUP_ORDER_NAME">Group</><th>State</th><th class="n opt">Members</th><th class="fill opt">Reads</th><${By} ...${sorted} order="" class="n">Behind</><th class="opt">Last hour</th><${By} ...${sorted} order="GROUP_ORDER_LAG" class="n opt">Unread</><th class="n opt">Last commit</th></tr></thead>
+      <search class="row"><${SearchInput} value=${q} hint="Filter by group or topic" label="Filter groups by group or topic" onInput=${text => setParams({ q: text, skip: "" })}/>
+        <${FilterButtons} selected=${kind} onChoose=${next => setParams({ kind: next, skip: "" })} options=${FILTERS.map(([value, name], i) => [value, name, data && count(data.countsByFilter?.[i])])}/></search>
+      <table><thead><tr><${SortHeader} ...${sortProps} order="GROUP_ORDER_NAME">Group</><th>State</th><th class="n wide-only">Members</th><th class="fill wide-only">Topics</th><${SortHeader} ...${sortProps} order="" class="n">Time lag</><th class="wide-only">Last hour</th><${SortHeader} ...${sortProps} order="GROUP_ORDER_LAG" class="n wide-only">Lag</><th class="n wide-only">Last commit</th></tr></thead>
       <tbody>${
         groups
           ? groups.map(
               each => html`<tr key=${each.group}>
         <th scope="row"><a class="clip" title=${each.group}
           href=${link("group", { name: each.group })}>${each.group}</a></th>
-        <td><${GroupState} of=${each}/></td>
-        <td class="n opt">${count(each.members)}</td><td class="fill opt">${(each.topics || []).join(", ")}</td><td class="n">${isLagUnknown(each) ? "unknown" : duration(each.lagMs)}</td>
-        <td class="opt"><${Spark} values=${(each.trend || []).map(Number)} label="unread, last hour"/></td><td class="n opt">${isLagUnknown(each) ? "unknown" : count(each.lag)}</td><td class="n opt">${ago(each.lastCommitMs)}</td></tr>`,
+        <td><${GroupState} group=${each}/></td>
+        <td class="n wide-only">${count(each.members)}</td><td class="fill wide-only">${(each.topics || []).join(", ")}</td><td class="n">${isLagUnknown(each) ? "unknown" : duration(each.lagMs)}</td>
+        <td class="wide-only"><${Sparkline} values=${(each.trend || []).map(Number)} label="Lag, last hour"/></td><td class="n wide-only">${isLagUnknown(each) ? "unknown" : count(each.lag)}</td><td class="n wide-only">${ago(each.lastCommitMs)}</td></tr>`,
             )
-          : html`<${Waiting} columns="8"/>`
+          : html`<${SkeletonRows} columns="8"/>`
       }</tbody></table>
-      ${groups && !groups.length ? html`<div class="empty stack">${q || kind ? html`<p>No group is like that.</p>` : html`<p>No groups yet. One begins when its first member reads.</p><code>weir consume orders --group billing</code>`}</div>` : ""}
-      <${Pages} skip=${request.skip} max=${MAX} shown=${groups?.length || 0} matches=${data?.matches || 0} onSkip=${n => show({ skip: n || "" }, true)}/>
+      ${groups && !groups.length ? html`<div class="empty stack">${q || kind ? html`<p>No groups match.</p>` : html`<p>No groups yet. A group is created when its first member joins.</p><code>weir consume orders --group billing</code>`}</div>` : ""}
+      <${Pagination} skip=${request.skip} max=${PAGE_SIZE} shown=${groups?.length || 0} matches=${data?.matches || 0} onSkip=${n => setParams({ skip: n || "" }, true)}/>
     </section>`;
 }

@@ -1,104 +1,118 @@
-// Who did it? Every decision about topics, leaders, nodes and settings.
+// The history page: metadata changes to topics, leaders, nodes and configs, with their authors.
 import { html, useEffect, useState } from "./preact.js";
 import { call, useLive } from "./api.js";
-import { Choice, Search, show, Time, Trouble } from "./parts.js";
-import { count, day, second, toMs } from "./words.js";
+import { FilterButtons, SearchInput, setParams, Time, ErrorBanner } from "./components.js";
+import { count, day, second, parseTime } from "./format.js";
 
-const PAGE = 50;
+const PAGE_SIZE = 50;
 
-// What happened to partition after partition is one line: "Node 1 is in sync in 24 partitions".
-const OF_PARTITION = /^(.+ (?:leads?|is in sync in|left the ISR of)) (\S+-\d+)( now)?$/;
-export function folded(changes) {
+// Consecutive changes of the same kind are merged into one line, with a partition count. The pattern must match the
+// texts of PartitionChangeSummary.java.
+const PARTITION_CHANGE = /^(.+ (?:now leads?|joined the ISR of|left the ISR of)) (\S+-\d+)$/;
+export function mergePartitionChanges(changes) {
   const lines = [];
   for (const each of changes) {
-    const found = !each.author && OF_PARTITION.exec(each.text),
+    const match = !each.author && PARTITION_CHANGE.exec(each.text),
       last = lines.at(-1),
-      key = found && found[1] + (found[3] || "");
+      key = match && match[1];
     if (key && last?.key === key) {
-      last.partitions.push(found[2]);
-      last.text = `${found[1]} ${last.partitions.length} partitions${found[3] || ""}`;
+      last.partitions.push(match[2]);
+      last.text = `${match[1]} ${last.partitions.length} partitions`;
       last.detail = last.partitions.join(", ");
-    } else lines.push({ ...each, key, partitions: found ? [found[2]] : [] });
+    } else lines.push({ ...each, key, partitions: match ? [match[2]] : [] });
   }
   return lines;
 }
 
-// The sentence, with the names of topics in it.
-function Text({ of }) {
-  const name = (of.topics || []).find(each => of.text.includes(each)),
-    at = name ? of.text.indexOf(name) : -1;
-  return at < 0 ? of.text : html`${of.text.slice(0, at)}<b>${name}</b>${of.text.slice(at + name.length)}`;
+// The text of a change, with its topic name in bold.
+function ChangeText({ change }) {
+  const name = (change.topics || []).find(each => change.text.includes(each)),
+    index = name ? change.text.indexOf(name) : -1;
+  return index < 0
+    ? change.text
+    : html`${change.text.slice(0, index)}<b>${name}</b>${change.text.slice(index + name.length)}`;
 }
 
 function useChanges({ text, userInitiatedOnly, untilMs }) {
   const [state, setState] = useState({}),
     key = JSON.stringify([text, userInitiatedOnly, untilMs]);
-  const ask = async (beforeOffset, signal) =>
-    call("ClusterStatusService/ListChanges", { text, userInitiatedOnly, untilMs, beforeOffset, max: PAGE }, signal);
+  const fetchPage = async (beforeOffset, signal) =>
+    call(
+      "ClusterStatusService/ListChanges",
+      { text, userInitiatedOnly, untilMs, beforeOffset, max: PAGE_SIZE },
+      signal,
+    );
   const load = signal =>
-    ask(undefined, signal).then(
-      data => setState({ all: data.changes || [], isEnded: (data.changes || []).length < PAGE }),
-      error => error.name === "AbortError" || setState(now => ({ ...now, error })),
+    fetchPage(undefined, signal).then(
+      data => setState({ all: data.changes || [], isEnded: (data.changes || []).length < PAGE_SIZE }),
+      error => error.name === "AbortError" || setState(previous => ({ ...previous, error })),
     );
   useEffect(() => {
-    const control = new AbortController(),
-      timer = setTimeout(() => load(control.signal), state.all ? 250 : 0);
+    const controller = new AbortController(),
+      timer = setTimeout(() => load(controller.signal), state.all ? 250 : 0);
     return () => {
       clearTimeout(timer);
-      control.abort();
+      controller.abort();
     };
   }, [key]);
-  // Who reads further down is not pushed away.
+  // Do not reload while the user has scrolled down or loaded older entries.
   useLive(name => {
-    if (name === "change" && scrollY < 60 && (state.all || []).length <= PAGE) load();
+    if (name === "change" && scrollY < 60 && (state.all || []).length <= PAGE_SIZE) load();
   });
-  const earlier = () =>
-    ask(state.all.at(-1).metadataOffset).then(
+  const loadOlder = () =>
+    fetchPage(state.all.at(-1).metadataOffset).then(
       data =>
-        setState(now => ({ all: [...now.all, ...(data.changes || [])], isEnded: (data.changes || []).length < PAGE })),
-      error => setState(now => ({ ...now, error })),
+        setState(previous => ({
+          all: [...previous.all, ...(data.changes || [])],
+          isEnded: (data.changes || []).length < PAGE_SIZE,
+        })),
+      error => setState(previous => ({ ...previous, error })),
     );
-  return { ...state, earlier };
+  return { ...state, loadOlder };
 }
 
-function Entry({ of, isOpen, onOpen }) {
-  const by = of.author;
-  return html`<li class=${by ? "" : "auto"}><${Time} ms=${of.timeMs} as=${second}/><div>
-    <p><button class="link" aria-expanded=${String(isOpen)} onClick=${onOpen}><${Text} of=${of}/></button></p>
+function Entry({ change, isOpen, onOpen }) {
+  const author = change.author;
+  return html`<li class=${author ? "" : "auto"}><${Time} ms=${change.timeMs} as=${second}/><div>
+    <p><button class="link" aria-expanded=${String(isOpen)} onClick=${onOpen}><${ChangeText} change=${change}/></button></p>
     ${
       isOpen
-        ? html`<dl>${by ? html`<dt>By</dt><dd>${by.principal}${by.host ? `, from ${by.host}` : ""}${by.protocol ? `, by ${by.protocol}` : ""}</dd>` : html`<dt>By</dt><dd>the cluster itself</dd>`}
-      ${of.detail ? html`<dt>${of.partitions.length ? "Which" : "It was"}</dt><dd>${of.detail}</dd>` : ""}<dt>The cluster before</dt><dd><code>weir cluster metadata --at ${String(BigInt(of.metadataOffset) - 1n)}</code></dd></dl>`
+        ? html`<dl>${author ? html`<dt>Author</dt><dd>${author.principal}${author.host ? `, from ${author.host}` : ""}${author.protocol ? `, via ${author.protocol}` : ""}</dd>` : html`<dt>Author</dt><dd>the cluster (automatic)</dd>`}
+      ${change.detail ? html`<dt>${change.partitions.length ? "Partitions" : "Details"}</dt><dd>${change.detail}</dd>` : ""}<dt>Previous metadata</dt><dd><code>weir cluster metadata --at ${String(BigInt(change.metadataOffset) - 1n)}</code></dd></dl>`
         : ""
     }
-  </div><small class="opt">${count(of.metadataOffset)}</small></li>`;
+  </div><small class="wide-only">${count(change.metadataOffset)}</small></li>`;
 }
 
 export function History({ values }) {
   const { q = "", who = "", until = "", open } = values,
-    end = until && toMs(until),
+    end = until && parseTime(until),
     untilMs =
       end === undefined || end === ""
         ? undefined
         : String(end + (/^\d{4}-\d\d?-\d\d?$/.test(until.trim()) ? 86399999 : 0));
-  const { all, isEnded, error, earlier } = useChanges({ text: q.trim(), userInitiatedOnly: who === "people", untilMs });
-  let shown;
+  const { all, isEnded, error, loadOlder } = useChanges({
+    text: q.trim(),
+    userInitiatedOnly: who === "people",
+    untilMs,
+  });
+  let previousDate;
   return html`
-    <div class="head"><div><h1>History</h1><p>Every decision about topics, leaders, nodes and settings: whose it was, and what was before</p></div></div>
-    <${Trouble} of=${error}/>
-    <section class="panel"><search class="row"><${Search} value=${q} hint="Topic, node or person" label="Filter by topic, node or person" onInput=${text => show({ q: text })}/>
-      <${Choice} is=${who} onChoose=${next => show({ who: next })} all=${[
+    <div class="page-header"><div><h1>History</h1><p>Changes to topics, leaders, nodes and configs, with their authors and previous values</p></div></div>
+    <${ErrorBanner} error=${error}/>
+    <section class="panel"><search class="row"><${SearchInput} value=${q} hint="Topic, node or user" label="Filter by topic, node or user" onInput=${text => setParams({ q: text })}/>
+      <${FilterButtons} selected=${who} onChoose=${next => setParams({ who: next })} options=${[
         ["", "All"],
-        ["people", "People"],
+        ["people", "User-initiated"],
       ]}/>
-      <input value=${until} size="16" aria-label="Until, a day or a time" placeholder="until 2026-12-20" onInput=${e => show({ until: e.target.value })}/></search>
-      <ol class="line">${folded(all || []).map(each => {
+      <input value=${until} size="16" aria-label="Until a date or time" placeholder="until 2026-12-20" onInput=${e => setParams({ until: e.target.value })}/></search>
+      <ol class="timeline">${mergePartitionChanges(all || []).map(each => {
         const date = day(each.timeMs),
-          isNew = date !== shown;
-        shown = date;
-        return html`${isNew ? html`<li key=${date} class="edge"><b>${date}</b></li>` : ""}<${Entry} key=${each.metadataOffset} of=${each} isOpen=${open === each.metadataOffset} onOpen=${() => show({ open: open === each.metadataOffset ? "" : each.metadataOffset })}/>`;
+          isNew = date !== previousDate;
+        previousDate = date;
+        return html`${isNew ? html`<li key=${date} class="note"><b>${date}</b></li>` : ""}<${Entry} key=${each.metadataOffset} change=${each} isOpen=${open === each.metadataOffset} onOpen=${() => setParams({ open: open === each.metadataOffset ? "" : each.metadataOffset })}/>`;
       })}</ol>
-      ${all && !all.length ? html`<p class="empty">Nothing like that is remembered.</p>` : ""}
-      <footer class="row edge"><span>${all ? `${all.length} shown` : ""}</span> ${isEnded || !all ? "" : html`<button class="push" onClick=${earlier}>Earlier</button>`}</footer>
+      ${all && !all.length ? html`<p class="empty">No changes match.</p>` : ""}
+      <footer class="row note"><span>${all ? `${all.length} shown` : ""}</span> ${isEnded || !all ? "" : html`<button class="push" onClick=${loadOlder}>Load older</button>`}</footer>
     </section>`;
 }

@@ -1,32 +1,35 @@
-// Which node may be stopped now? And the disks.
+// The nodes page: which nodes are safe to stop, their disks and versions, and the metadata quorum.
 import { html, useState } from "./preact.js";
 import { call, useCall } from "./api.js";
-import { Bar, Dialog, State, Time, Trouble, Waiting } from "./parts.js";
-import { NodeState, Used } from "./overview.js";
-import { count, rate, several } from "./words.js";
+import { Bar, Dialog, Status, Time, ErrorBanner, SkeletonRows } from "./components.js";
+import { NodeState, DiskUsage } from "./overview.js";
+import { count, rate, plural } from "./format.js";
 
-const listed = ids => (ids.length < 2 ? ids.join("") : `${ids.slice(0, -1).join(", ")} and ${ids.at(-1)}`);
-function advice(nodes) {
-  const may = nodes.filter(each => each.serving && each.safeToStop).map(each => each.nodeId),
-    not = nodes.filter(each => each.serving && !each.safeToStop);
-  const first = may.length
-    ? `${may.length === 1 ? "Node" : "Nodes"} ${listed(may)} may be stopped now${may.length > 1 ? ", one at a time" : ""}.`
-    : "No node may be stopped now.";
-  return [first, ...not.slice(0, 2).map(each => `Node ${each.nodeId} not: ${each.stopReason}.`)].join(" ");
+const formatList = ids => (ids.length < 2 ? ids.join("") : `${ids.slice(0, -1).join(", ")} and ${ids.at(-1)}`);
+function stopAdvice(nodes) {
+  const safe = nodes.filter(each => each.serving && each.safeToStop).map(each => each.nodeId),
+    unsafe = nodes.filter(each => each.serving && !each.safeToStop);
+  const first = safe.length
+    ? `${safe.length === 1 ? "Node" : "Nodes"} ${formatList(safe)} can be stopped safely${safe.length > 1 ? ", one at a time" : ""}.`
+    : "No node can be stopped safely now.";
+  return [
+    first,
+    ...unsafe.slice(0, 2).map(each => `Node ${each.nodeId} is not safe to stop: ${each.stopReason}.`),
+  ].join(" ");
 }
 
 function Drain({ node, onClose }) {
   const scope = { broker: node.nodeId },
     { data } = useCall("AdminService/DescribeConfigs", { scope }, 0);
-  const isOut = (data?.configs || []).some(each => each.name === "leader.drain" && each.value === "true");
+  const isDrained = (data?.configs || []).some(each => each.name === "leader.drain" && each.value === "true");
   const run = () =>
     call(
       "AdminService/AlterConfigs",
-      isOut ? { scope, remove: ["leader.drain"] } : { scope, set: { "leader.drain": "true" } },
+      isDrained ? { scope, remove: ["leader.drain"] } : { scope, set: { "leader.drain": "true" } },
     );
-  return html`<${Dialog} title=${isOut ? `Let node ${node.nodeId} lead again?` : `Drain node ${node.nodeId}?`} action=${isOut ? "Let it lead" : `Drain node ${node.nodeId}`} isGrave isReady=${!!data} command=${`weir cluster drain ${node.nodeId}${isOut ? " --undo" : ""}`} run=${run} onClose=${onClose}>
-    <p>${isOut ? "It was drained. Leaderships that are its own come back." : `${several(node.leaderships, "leadership")} go to other nodes within seconds, and stay away until you undo it. Clients see no error. No data moves.`}</p>
-    ${!isOut && !node.safeToStop ? html`<p data-s="degraded">It may not be stopped then either: ${node.stopReason}.</p>` : ""}</>`;
+  return html`<${Dialog} title=${isDrained ? `Undo the drain of node ${node.nodeId}?` : `Drain node ${node.nodeId}?`} action=${isDrained ? "Undo drain" : `Drain node ${node.nodeId}`} focusCancel isReady=${!!data} command=${`weir cluster drain ${node.nodeId}${isDrained ? " --undo" : ""}`} run=${run} onClose=${onClose}>
+    <p>${isDrained ? "The node is drained. It will again lead the partitions for which it is the preferred leader." : `Leadership of ${plural(node.leaderships, "partition")} moves to other nodes within seconds and stays there until you undo the drain. Clients see no errors, and no data moves.`}</p>
+    ${!isDrained && !node.safeToStop ? html`<p data-status="degraded">The node will still not be safe to stop: ${node.stopReason}.</p>` : ""}</>`;
 }
 
 function Quorum({ health }) {
@@ -39,53 +42,53 @@ function Quorum({ health }) {
       ? ["unknown", "unknown"]
       : (margin.unavailableVoters || []).includes(id)
         ? ["broken", "not in contact"]
-        : ["well", id === data.leaderId ? "leads, controller" : "follows"];
-  const known = voters.every(each => each.matchIndex !== undefined);
-  return html`<section class="panel"><header><h2>Metadata quorum</h2> <small>${voters.length ? `${(voters.length >> 1) + 1} of ${several(voters.length, "voter")} must run${margin ? `, ${margin.spareVoters || 0} more may fail` : ""}` : ""}</small></header>
-    <table><thead><tr><th>Voter</th><th>State</th><th class="opt">Address</th>${known ? html`<th class="n">Behind</th>` : ""}</tr></thead><tbody>${voters.map(
+        : ["healthy", id === data.leaderId ? "leader, controller" : "follower"];
+  const hasProgress = voters.every(each => each.matchIndex !== undefined);
+  return html`<section class="panel"><header><h2>Metadata quorum</h2> <small>${voters.length ? `${(voters.length >> 1) + 1} of ${plural(voters.length, "voter")} required${margin ? `, ${margin.spareVoters || 0} more can fail` : ""}` : ""}</small></header>
+    <table><thead><tr><th>Voter</th><th>State</th><th class="wide-only">Address</th>${hasProgress ? html`<th class="n">Lag</th>` : ""}</tr></thead><tbody>${voters.map(
       each => html`<tr key=${each.nodeId}><th scope="row">${each.nodeId}</th>
-      <td><${State} is=${stateOf(each.nodeId)[0]}>${stateOf(each.nodeId)[1]}</></td><td class="opt">${each.address}</td>${known ? html`<td class="n">${count(Math.max(0, end - Number(each.matchIndex)))}</td>` : ""}</tr>`,
+      <td><${Status} kind=${stateOf(each.nodeId)[0]}>${stateOf(each.nodeId)[1]}</></td><td class="wide-only">${each.address}</td>${hasProgress ? html`<td class="n">${count(Math.max(0, end - Number(each.matchIndex)))}</td>` : ""}</tr>`,
     )}</tbody></table></section>`;
 }
 
 export function Nodes({ health }) {
-  const { data, error, atMs, again } = useCall("ClusterStatusService/DescribeNodes"),
+  const { data, error, atMs, refresh } = useCall("ClusterStatusService/DescribeNodes"),
     nodes = data?.nodes || [],
     serving = nodes.filter(each => each.serving && each.version).length,
-    [draining, drain] = useState();
+    [draining, setDraining] = useState();
   const versions = [...new Set(nodes.map(each => each.version).filter(Boolean))];
   return html`
-    <div class="head"><div><h1>${data ? `${several(serving, "node")} ${serving === 1 ? "serves" : "serve"}${serving < nodes.length ? `, ${nodes.length - serving} ${nodes.length - serving === 1 ? "does" : "do"} not` : ""}` : " "}</h1><p>${data ? advice(nodes) : " "}</p></div></div>
-    <${Trouble} of=${error} atMs=${atMs}/>
-    <section class="panel"><header><h2>Nodes</h2></header><table><thead><tr><th>Node</th><th>State</th><th class="opt">Address</th><th class="opt">Rack</th><th class="n opt">Leads</th><th class="n opt">Replicas</th><th class="n opt" title="By the clients that are connected to it">Clients write</th><th class="n opt">Read</th><th class="opt">Up since</th><th>May stop</th><td></td></tr></thead>
+    <div class="page-header"><div><h1>${data ? `${plural(serving, "node")} serving${serving < nodes.length ? `, ${nodes.length - serving} unavailable` : ""}` : " "}</h1><p>${data ? stopAdvice(nodes) : " "}</p></div></div>
+    <${ErrorBanner} error=${error} atMs=${atMs}/>
+    <section class="panel"><header><h2>Nodes</h2></header><table><thead><tr><th>Node</th><th>State</th><th class="wide-only">Address</th><th class="wide-only">Rack</th><th class="n wide-only">Leaders</th><th class="n wide-only">Replicas</th><th class="n wide-only" title="Produced by the clients that are connected to this node">Bytes in</th><th class="n wide-only">Bytes out</th><th class="wide-only">Up since</th><th>Safe to stop</th><td></td></tr></thead>
       <tbody>${
         data
           ? nodes.map(each => {
-              const now = (each.traffic || []).at(-1) || {};
-              return html`<tr key=${each.nodeId}><th scope="row">${each.nodeId}</th><td><${NodeState} of=${each}/></td><td class="opt">${each.address}</td><td class="opt">${each.rack || "–"}</td>
-        <td class="n opt">${count(each.leaderships)}</td><td class="n opt">${count(each.replicas)}</td><td class="n opt">${rate(now.writtenBytes)}</td><td class="n opt">${rate(now.readBytes)}</td><td class="opt">${each.startedMs ? html`<${Time} ms=${each.startedMs}/>` : "–"}</td>
-        <td title=${each.stopReason}>${!each.serving ? "–" : each.safeToStop ? "now" : html`<${State} is="degraded">not now</>`}</td>
-        <td class="n">${each.serving ? html`<button class="link" aria-label="Drain node ${each.nodeId}" onClick=${() => drain(each)}>Drain…</button>` : ""}</td></tr>`;
+              const latest = (each.traffic || []).at(-1) || {};
+              return html`<tr key=${each.nodeId}><th scope="row">${each.nodeId}</th><td><${NodeState} node=${each}/></td><td class="wide-only">${each.address}</td><td class="wide-only">${each.rack || "–"}</td>
+        <td class="n wide-only">${count(each.leaderships)}</td><td class="n wide-only">${count(each.replicas)}</td><td class="n wide-only">${rate(latest.writtenBytes)}</td><td class="n wide-only">${rate(latest.readBytes)}</td><td class="wide-only">${each.startedMs ? html`<${Time} ms=${each.startedMs}/>` : "–"}</td>
+        <td title=${each.stopReason}>${!each.serving ? "–" : each.safeToStop ? "yes" : html`<${Status} kind="degraded">no</>`}</td>
+        <td class="n">${each.serving ? html`<button class="link" aria-label="Drain node ${each.nodeId}" onClick=${() => setDraining(each)}>Drain…</button>` : ""}</td></tr>`;
             })
-          : html`<${Waiting} columns="11"/>`
+          : html`<${SkeletonRows} columns="11"/>`
       }</tbody></table></section>
-    <section class="panel"><header><h2>Disks</h2></header><table><thead><tr><th>Node</th><th class="opt">Directory</th><th class="fill">Used</th><td></td></tr></thead>
+    <section class="panel"><header><h2>Disks</h2></header><table><thead><tr><th>Node</th><th class="wide-only">Directory</th><th class="fill">Used</th><td></td></tr></thead>
       <tbody>${nodes.flatMap(each =>
-        (each.directories || []).map(at => {
-          const total = Number(at.totalBytes || 0),
-            free = Number(at.freeBytes || 0);
-          return html`<tr key=${each.nodeId + at.path}><th scope="row">${each.nodeId}</th><td class="opt"><code>${at.path}</code></td>
-        <td class="fill">${total ? html`<${Bar} share=${1 - free / total}/>` : ""}</td><td class="n"><${Used} total=${total} free=${free}/></td></tr>`;
+        (each.directories || []).map(directory => {
+          const total = Number(directory.totalBytes || 0),
+            free = Number(directory.freeBytes || 0);
+          return html`<tr key=${each.nodeId + directory.path}><th scope="row">${each.nodeId}</th><td class="wide-only"><code>${directory.path}</code></td>
+        <td class="fill">${total ? html`<${Bar} share=${1 - free / total}/>` : ""}</td><td class="n"><${DiskUsage} total=${total} free=${free}/></td></tr>`;
         }),
       )}</tbody></table></section>
     <div class="cols half"><${Quorum} health=${health}/>
-      <section class="panel"><header><h2>Versions</h2> <small>${versions.length === 1 ? "all the same" : versions.length ? "not all the same" : ""}</small></header>
-        <table><thead><tr><th>Version</th><th>Nodes</th></tr></thead><tbody>${versions.map(each => html`<tr><th scope="row">${each}</th><td>${listed(nodes.filter(n => n.version === each).map(n => n.nodeId))}</td></tr>`)}</tbody></table></section></div>
+      <section class="panel"><header><h2>Versions</h2> <small>${versions.length === 1 ? "same on all nodes" : versions.length ? "mixed versions" : ""}</small></header>
+        <table><thead><tr><th>Version</th><th>Nodes</th></tr></thead><tbody>${versions.map(each => html`<tr><th scope="row">${each}</th><td>${formatList(nodes.filter(n => n.version === each).map(n => n.nodeId))}</td></tr>`)}</tbody></table></section></div>
     ${
       draining &&
       html`<${Drain} node=${draining} onClose=${() => {
-        drain();
-        again();
+        setDraining();
+        refresh();
       }}/>`
     }`;
 }

@@ -1,20 +1,20 @@
 // Looks up offsets in many partitions, of which some may be unavailable.
 import { html, useEffect, useState } from "./preact.js";
 import { call } from "./api.js";
-import { CALLS_MAX } from "./search.js";
+import { MAX_CONCURRENT_CALLS } from "./search.js";
 
 const TYPING_PAUSE_MS = 400;
-const NAMED_MAX = 10;
+const MAX_LISTED = 10;
 
 // Resolves a StartPosition of the API in each partition. Returns `rows`, [{ partition, start, end, offset }] with
 // BigInt offsets, and `failures`, [{ partition, error }]. Throws only when `signal` is aborted.
 export async function listOffsets(topic, partitions, position, signal) {
-  const waiting = [...partitions];
+  const pending = [...partitions];
   const rows = [];
   const failures = [];
   const work = async () => {
-    while (waiting.length) {
-      const partition = waiting.shift();
+    while (pending.length) {
+      const partition = pending.shift();
       try {
         const found = await call("FetchService/ListOffsets", { topic: { name: topic }, partition, position }, signal);
         const [start, end, offset] = [found.logStartOffset, found.highWatermark, found.offset].map(n => BigInt(n || 0));
@@ -25,7 +25,7 @@ export async function listOffsets(topic, partitions, position, signal) {
       }
     }
   };
-  await Promise.all(Array.from({ length: CALLS_MAX }, work));
+  await Promise.all(Array.from({ length: MAX_CONCURRENT_CALLS }, work));
   const byPartition = (a, b) => a.partition - b.partition;
   return { rows: rows.sort(byPartition), failures: failures.sort(byPartition) };
 }
@@ -36,16 +36,16 @@ export function useOffsets(topic, partitions, position) {
   const key = JSON.stringify([topic, partitions, position]);
   useEffect(() => {
     if (!position || !partitions.length) return;
-    const control = new AbortController();
+    const controller = new AbortController();
     const load = () =>
-      listOffsets(topic, partitions, position, control.signal).then(
+      listOffsets(topic, partitions, position, controller.signal).then(
         result => setState({ key, ...result }),
         () => {},
       );
     const timer = setTimeout(load, TYPING_PAUSE_MS);
     return () => {
       clearTimeout(timer);
-      control.abort();
+      controller.abort();
     };
   }, [key]);
   return state.key === key ? state : {};
@@ -53,18 +53,19 @@ export function useOffsets(topic, partitions, position) {
 
 export const clamp = (n, low, high) => (n < low ? low : n > high ? high : n);
 
-// "1, 4 and 7", or the first ten and how many more.
-export function listed(items) {
-  if (items.length > NAMED_MAX) return `${items.slice(0, NAMED_MAX).join(", ")} and ${items.length - NAMED_MAX} more`;
+// Formats a list as "1, 4 and 7", or as its first ten items and the number of remaining ones.
+export function formatList(items) {
+  if (items.length > MAX_LISTED)
+    return `${items.slice(0, MAX_LISTED).join(", ")} and ${items.length - MAX_LISTED} more`;
   return items.length < 2 ? items.join("") : `${items.slice(0, -1).join(", ")} and ${items.at(-1)}`;
 }
 
 // Names the partitions that failed, and why. `effect` completes "Partition 1 is …".
 export function Unavailable({ failures = [], effect, children, ...rest }) {
   if (!failures.length) return "";
-  const numbers = listed(failures.map(each => each.partition));
+  const numbers = formatList(failures.map(each => each.partition));
   const subject = failures.length === 1 ? `Partition ${numbers} is` : `Partitions ${numbers} are`;
-  return html`<p data-s="degraded" role="alert" ...${rest}>
+  return html`<p data-status="degraded" role="alert" ...${rest}>
     ${subject} ${effect}: ${failures[0].error.message}. ${children}
   </p>`;
 }

@@ -1,9 +1,9 @@
 // The dialog that deletes the oldest records of a topic. It deletes exactly the offsets that it has previewed.
 import { html, useState } from "./preact.js";
 import { call } from "./api.js";
-import { Dialog, Scroller, STAYS } from "./parts.js";
+import { Dialog, Scroller, KEEP_OPEN } from "./components.js";
 import { clamp, Unavailable, useOffsets } from "./offsets.js";
-import { count, day, isoTime, minute, several, shell, TIME_FORMS, toMs } from "./words.js";
+import { count, day, isoTime, minute, plural, shellQuote, TIME_FORMAT_HINT, parseTime } from "./format.js";
 
 const DAY_MS = 24 * 3600e3;
 const MODES = [
@@ -17,11 +17,11 @@ function parse(mode, text, partitionCount) {
   if (mode === "all") return { position: { latest: true }, option: "--before -1" };
   if (mode === "offset") {
     if (partitionCount > 1) return { problem: "Choose one partition: each has its own offsets." };
-    if (!/^\d{1,18}$/.test(text)) return { problem: "An offset is a number." };
+    if (!/^\d{1,18}$/.test(text)) return { problem: "Enter the offset as a number." };
     return { position: { latest: true }, offset: BigInt(text), option: `--before ${text}` };
   }
-  const ms = toMs(text);
-  if (ms === undefined) return { problem: TIME_FORMS };
+  const ms = parseTime(text);
+  if (ms === undefined) return { problem: TIME_FORMAT_HINT };
   if (ms > Date.now()) return { problem: "This time is in the future. To delete everything, choose “all records”." };
   return { position: { timestampMs: String(ms) }, option: `--before-timestamp ${isoTime(ms)}` };
 }
@@ -30,14 +30,14 @@ const total = rows => String(rows.reduce((sum, row) => sum + row.newStart - row.
 
 const Preview = ({ rows }) => html`<${Scroller} label="Records to delete"><table>
   <thead><tr>
-    <th class="n">Partition</th><th class="n">Offsets</th><th class="n">Deleted</th><th class="n opt">Kept</th>
+    <th class="n">Partition</th><th class="n">Offsets</th><th class="n">Deleted</th><th class="n wide-only">Kept</th>
   </tr></thead>
   <tbody>${rows.map(
     ({ partition, start, newStart, end }) => html`<tr key=${partition}>
     <td class="n">${partition}</td>
     <td class="n">${newStart > start ? `${start} to ${newStart - 1n}` : "–"}</td>
     <td class="n">${count(newStart - start)}</td>
-    <td class="n opt">${count(end - newStart)}</td>
+    <td class="n wide-only">${count(end - newStart)}</td>
   </tr>`,
   )}</tbody>
 </table></>`;
@@ -45,10 +45,10 @@ const Preview = ({ rows }) => html`<${Scroller} label="Records to delete"><table
 export function DeleteRecords({ name, partitions, partition, filter, onDeleted, onClose }) {
   const [mode, setMode] = useState("time");
   const [text, setText] = useState(`${day(Date.now() - DAY_MS)} ${minute(Date.now() - DAY_MS)}`);
-  const [only, setOnly] = useState(partition);
+  const [onlyPartition, setOnlyPartition] = useState(partition);
   const [result, setResult] = useState();
   const all = Array.from({ length: partitions }, (_, i) => i);
-  const numbers = only === "" ? all : [Number(only)];
+  const numbers = onlyPartition === "" ? all : [Number(onlyPartition)];
   const input = parse(mode, text.trim(), numbers.length);
   const offsets = useOffsets(name, numbers, input.position);
   const beyond = offsets.rows?.find(row => input.offset > row.end);
@@ -72,7 +72,7 @@ export function DeleteRecords({ name, partitions, partition, filter, onDeleted, 
       failures: [...outcomes.filter(each => each.error), ...offsets.failures],
     });
     onDeleted();
-    return STAYS;
+    return KEEP_OPEN;
   };
   const changeMode = e => {
     setMode(e.target.value);
@@ -82,13 +82,13 @@ export function DeleteRecords({ name, partitions, partition, filter, onDeleted, 
   const title = `Delete records of ${name}`;
   if (result) {
     return html`<${Dialog} title=${title} close="Close" onClose=${onClose}>
-      <p role="status">Deleted ${several(result.deleted, "record")}.</p>
+      <p role="status">Deleted ${plural(result.deleted, "record")}.</p>
       <${Unavailable} failures=${result.failures} effect="unchanged"/>
     </>`;
   }
-  const command = `weir topic delete-records ${shell(name)}${only === "" ? "" : ` --partition ${only}`}`;
-  return html`<${Dialog} title=${title} isHarm isReady=${affected.length > 0} run=${run} onClose=${onClose}
-      action=${rows ? `Delete ${several(total(affected), "record")}` : "Delete"}
+  const command = `weir topic delete-records ${shellQuote(name)}${onlyPartition === "" ? "" : ` --partition ${onlyPartition}`}`;
+  return html`<${Dialog} title=${title} isDestructive isReady=${affected.length > 0} run=${run} onClose=${onClose}
+      action=${rows ? `Delete ${plural(total(affected), "record")}` : "Delete"}
       command=${input.option && `${command} ${input.option}`}>
     <div class="row">
       <label class="row">Delete <select value=${mode} onChange=${changeMode}>
@@ -96,16 +96,16 @@ export function DeleteRecords({ name, partitions, partition, filter, onDeleted, 
       ${
         mode !== "all" &&
         html`<input value=${text} size="16" aria-invalid=${!!problem}
-        aria-label=${mode === "time" ? "Time, as on this page" : "Offset"} onInput=${e => setText(e.target.value)}/>`
+        aria-label=${mode === "time" ? "Time, in the selected time zone" : "Offset"} onInput=${e => setText(e.target.value)}/>`
       }
-      <select aria-label="Partitions" value=${only} onChange=${e => setOnly(e.target.value)}>
-        <option value="">all ${several(partitions, "partition")}</option>
+      <select aria-label="Partitions" value=${onlyPartition} onChange=${e => setOnlyPartition(e.target.value)}>
+        <option value="">all ${plural(partitions, "partition")}</option>
         ${all.map(i => html`<option value=${i}>partition ${i}</option>`)}
       </select>
     </div>
-    ${problem && html`<p data-s="degraded">${problem}</p>`}
-    ${filter && html`<p data-s="degraded">The filter does not apply: records are deleted whether they match or not.</p>`}
-    <${Unavailable} failures=${offsets.failures} effect="left out"/>
+    ${problem && html`<p data-status="degraded">${problem}</p>`}
+    ${filter && html`<p data-status="degraded">The filter does not apply: records are deleted whether they match or not.</p>`}
+    <${Unavailable} failures=${offsets.failures} effect="excluded"/>
     ${rows && html`<${Preview} rows=${rows}/>`}
     <p>This cannot be undone. Consumers that have not read these records yet will never get them.</p>
   </>`;

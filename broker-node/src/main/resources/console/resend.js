@@ -1,10 +1,10 @@
-// The dialog that sends the records that match a filter to another topic. The node copies them in bounded steps,
-// so no record passes through the browser, and stopping means not starting the next step.
+// The dialog that copies the records that match a filter to another topic. The node copies them in bounded steps, so no
+// record passes through the browser. Stopping takes effect before the next step.
 import { html, useEffect, useRef, useState } from "./preact.js";
 import { call, post, useCall } from "./api.js";
-import { Bar, Dialog, link, STAYS } from "./parts.js";
-import { clamp, listed, Unavailable, useOffsets } from "./offsets.js";
-import { isoTime, several, shell } from "./words.js";
+import { Bar, Dialog, link, KEEP_OPEN } from "./components.js";
+import { clamp, formatList, Unavailable, useOffsets } from "./offsets.js";
+import { isoTime, plural, shellQuote } from "./format.js";
 
 const sum = (tasks, pick) => tasks.reduce((n, task) => n + Number(pick(task)), 0);
 
@@ -42,7 +42,7 @@ async function step(request, task) {
   }
 }
 
-// Works through the partitions in turn. A partition ends at its first failure. Without a target, it only counts.
+// Processes the partitions in turn, each until its first failure. Without a target, it only counts the matches.
 async function runTasks(request, tasks, signal, onProgress) {
   for (const task of tasks) {
     while (task.next < task.end && !task.error && !signal.aborted) {
@@ -57,12 +57,12 @@ function useCount(request, rows, isEnabled) {
   const [state, setState] = useState({});
   useEffect(() => {
     if (!rows || !isEnabled) return;
-    const control = new AbortController();
+    const controller = new AbortController();
     const tasks = toTasks(rows);
-    runTasks(request, tasks, control.signal, () => setState({ tasks })).then(() =>
-      setState({ tasks, isComplete: tasks.every(task => task.next >= task.end), isOver: true }),
+    runTasks(request, tasks, controller.signal, () => setState({ tasks })).then(() =>
+      setState({ tasks, isComplete: tasks.every(task => task.next >= task.end), isFinished: true }),
     );
-    return () => control.abort();
+    return () => controller.abort();
   }, [!rows, isEnabled]);
   const tasks = state.tasks || [];
   return { ...state, matched: sum(tasks, task => task.matched), failures: tasks.filter(task => task.error) };
@@ -70,9 +70,9 @@ function useCount(request, rows, isEnabled) {
 
 function Outcome({ tasks, isRunning, isPartial, target, commandFor }) {
   const failed = tasks.filter(task => task.error);
-  const unread = tasks.filter(task => task.next < task.end);
+  const remaining = tasks.filter(task => task.next < task.end);
   const skipped = sum(tasks, task => task.skipped);
-  const sent = html`<b>${several(
+  const sent = html`<b>${plural(
     sum(tasks, task => task.sent),
     "record",
   )}</b>`;
@@ -86,23 +86,23 @@ function Outcome({ tasks, isRunning, isPartial, target, commandFor }) {
       );
     return html`<p role="status">Sent ${sent} so far, ${Math.floor(share * 100)} % read.</p><${Bar} share=${share}/>`;
   }
-  const isIncomplete = isPartial || failed.length || unread.length || skipped;
+  const isIncomplete = isPartial || failed.length || remaining.length || skipped;
   return html`
     <p role="status">${isIncomplete ? "Incomplete: sent" : "Sent"} ${sent} to ${to}.</p>
     ${
       skipped > 0 &&
-      html`<p data-s="degraded">
-      Too large for this filter, and neither searched nor sent: ${several(skipped, "record")}.</p>`
+      html`<p data-status="degraded">
+      Too large for this filter, and neither searched nor sent: ${plural(skipped, "record")}.</p>`
     }
     ${failed.map(
-      task => html`<p data-s="broken" role="alert" key=${task.partition}>
-      Partition ${task.partition}${task.failedOffsets.length ? `, offset ${listed(task.failedOffsets)}` : ""}
+      task => html`<p data-status="broken" role="alert" key=${task.partition}>
+      Partition ${task.partition}${task.failedOffsets.length ? `, offset ${formatList(task.failedOffsets)}` : ""}
       ${`: ${task.error.message}`}</p>`,
     )}
     ${
-      unread.length > 0 &&
+      remaining.length > 0 &&
       html`<p>To send the records that were not read yet:</p>
-      <pre class="cmd" tabindex="0">${unread.map(commandFor).join("\n")}</pre>`
+      <pre class="cmd" tabindex="0">${remaining.map(commandFor).join("\n")}</pre>`
     }`;
 }
 
@@ -110,7 +110,7 @@ function Outcome({ tasks, isRunning, isPartial, target, commandFor }) {
 export function Resend({ name, numbers, partition, filter, upTo, onClose }) {
   const [typed, setTyped] = useState("");
   const [job, setJob] = useState();
-  const control = useRef(new AbortController()).current;
+  const controller = useRef(new AbortController()).current;
   const target = typed.trim();
   const topics = useCall("ClusterStatusService/SearchTopics", { nameContains: target, max: 20 }, 0).data?.topics || [];
   const position = upTo.timeMs === undefined ? { latest: true } : { timestampMs: String(upTo.timeMs + 1) };
@@ -121,7 +121,7 @@ export function Resend({ name, numbers, partition, filter, upTo, onClose }) {
   }));
   const counted = useCount({ topic: name, filter }, rows, !job);
   // Leaving the page must stop the job too.
-  useEffect(() => () => control.abort(), []);
+  useEffect(() => () => controller.abort(), []);
 
   const run = async () => {
     // Fails in the dialog, before anything is sent, if the target does not exist.
@@ -129,19 +129,20 @@ export function Resend({ name, numbers, partition, filter, upTo, onClose }) {
     const tasks = toTasks(rows);
     const report = () => setJob({ tasks, isRunning: true });
     report();
-    await runTasks({ topic: name, filter, target }, tasks, control.signal, report);
+    await runTasks({ topic: name, filter, target }, tasks, controller.signal, report);
     setJob({ tasks });
-    return STAYS;
+    return KEEP_OPEN;
   };
 
   const base =
-    `weir topic resend ${shell(name)} ${shell(target || "TARGET")}` + (filter ? ` --filter ${shell(filter)}` : "");
+    `weir topic resend ${shellQuote(name)} ${shellQuote(target || "TARGET")}` +
+    (filter ? ` --filter ${shellQuote(filter)}` : "");
   const title = `Re-send records of ${name}`;
-  const unavailable = html`<${Unavailable} failures=${offsets.failures} effect="left out"/>`;
+  const unavailable = html`<${Unavailable} failures=${offsets.failures} effect="excluded"/>`;
   if (job) {
     const commandFor = task => `${base} --partition ${task.partition} --from ${task.next} --before ${task.end}`;
     return html`<${Dialog} title=${title} close="Close" onClose=${onClose}
-        onStop=${job.isRunning ? () => control.abort() : undefined}>
+        onStop=${job.isRunning ? () => controller.abort() : undefined}>
       <${Outcome} ...${job} isPartial=${offsets.failures.length > 0} target=${target} commandFor=${commandFor}/>
       ${unavailable}
     </>`;
@@ -156,19 +157,19 @@ export function Resend({ name, numbers, partition, filter, upTo, onClose }) {
     .join(" ");
   const isReady = !!rows?.length && !!target && target !== name && !(counted.isComplete && !counted.matched);
   return html`<${Dialog} title=${title} isReady=${isReady} command=${command} run=${run} onClose=${onClose}
-      action=${counted.isComplete ? `Send ${several(counted.matched, "record")}` : "Send all matches"}>
-    <label>To the topic
+      action=${counted.isComplete ? `Send ${plural(counted.matched, "record")}` : "Send all matches"}>
+    <label>Target topic
       <input list="targets" value=${typed} spellcheck="false" onInput=${e => setTyped(e.target.value)}/></label>
     <datalist id="targets">
       ${topics.filter(each => each.name !== name).map(each => html`<option value=${each.name}/>`)}
     </datalist>
-    ${target === name && html`<p data-s="degraded">Choose a topic other than ${name}.</p>`}
-    <p role="status">${counted.isComplete ? "Found" : counted.isOver ? "Found at least" : "Counting, so far"}
-      ${" "}<b>${several(counted.matched, "record")}</b>
-      ${filter ? html` with <code>${filter}</code>.` : ", without a filter."}</p>
+    ${target === name && html`<p data-status="degraded">Choose a topic other than ${name}.</p>`}
+    <p role="status">${counted.isComplete ? "Found" : counted.isFinished ? "Found at least" : "Counting, so far"}
+      ${" "}<b>${plural(counted.matched, "record")}</b>
+      ${filter ? html` matching <code>${filter}</code>.` : ", without a filter."}</p>
     ${unavailable}
     <${Unavailable} failures=${counted.failures} effect="not counted"/>
-    <p class="soft">Keys, values and headers are copied unchanged, in the order of each partition, with new
+    <p class="muted">Keys, values and headers are copied unchanged, in the order of each partition, with new
       timestamps. The key selects the target partition. The records also stay in ${name}.</p>
   </>`;
 }

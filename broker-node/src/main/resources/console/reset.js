@@ -1,20 +1,20 @@
-// Has a group go on elsewhere: first shown, then done, and what was shown is what is done.
+// The dialog that resets a group's offsets. It commits exactly the offsets that it has previewed.
 import { html, useState } from "./preact.js";
 import { call, useCall } from "./api.js";
-import { Dialog, Scroller } from "./parts.js";
+import { Dialog, Scroller } from "./components.js";
 import { clamp, Unavailable, useOffsets } from "./offsets.js";
-import { count, day, isoTime, minute, several, shell, TIME_FORMS, toMs } from "./words.js";
+import { count, day, isoTime, minute, plural, shellQuote, TIME_FORMAT_HINT, parseTime } from "./format.js";
 
 const TARGETS = [
   ["time", "a time"],
-  ["earliest", "the earliest record"],
-  ["latest", "the end"],
+  ["earliest", "the earliest offset"],
+  ["latest", "the latest offset"],
   ["offset", "an offset"],
 ];
 
 function position(to, text) {
   if (to === "earliest" || to === "latest") return { [to]: true };
-  const value = to === "time" ? toMs(text) : /^\d{1,18}$/.test(text.trim()) ? text.trim() : undefined;
+  const value = to === "time" ? parseTime(text) : /^\d{1,18}$/.test(text.trim()) ? text.trim() : undefined;
   return value === undefined
     ? undefined
     : to === "time"
@@ -28,29 +28,34 @@ export function Reset({ name, topics, partitions, onClose }) {
     topic = chosen || topics[0] || "",
     [to, setTo] = useState("time"),
     [text, setText] = useState(`${day(hourAgo)} ${minute(hourAgo)}`);
-  const [only, setOnly] = useState(""),
-    wanted = position(to, text);
+  const [onlyPartition, setOnlyPartition] = useState(""),
+    targetPosition = position(to, text);
   const described = useCall(topic ? "MetadataService/DescribeTopic" : "", { topic: { name: topic } }, 0),
     all = (described.data?.topic?.partitions || []).map((_, i) => i);
-  const numbers = only === "" ? all : [Number(only)];
-  const offsets = useOffsets(topic, numbers, wanted && to === "offset" ? { latest: true } : wanted);
-  const mine = new Map(partitions.filter(each => each.topic === topic).map(each => [each.partition || 0, each]));
+  const numbers = onlyPartition === "" ? all : [Number(onlyPartition)];
+  const offsets = useOffsets(topic, numbers, targetPosition && to === "offset" ? { latest: true } : targetPosition);
+  const groupPartitions = new Map(
+    partitions.filter(each => each.topic === topic).map(each => [each.partition || 0, each]),
+  );
   const rows = offsets.rows
-    ?.filter(row => row.end > row.start || mine.get(row.partition)?.committedOffset !== undefined)
-    .map(row => ({ ...row, after: clamp(to === "offset" ? BigInt(wanted.offset) : row.offset, row.start, row.end) }));
+    ?.filter(row => row.end > row.start || groupPartitions.get(row.partition)?.committedOffset !== undefined)
+    .map(row => ({
+      ...row,
+      after: clamp(to === "offset" ? BigInt(targetPosition.offset) : row.offset, row.start, row.end),
+    }));
   // The command names the partitions if some are unavailable.
-  const selected = offsets.failures?.length && rows.length ? rows.map(row => row.partition).join(",") : only;
-  const from = row =>
-    mine.get(row.partition)?.committedOffset === undefined
+  const selected = offsets.failures?.length && rows.length ? rows.map(row => row.partition).join(",") : onlyPartition;
+  const committedOffset = row =>
+    groupPartitions.get(row.partition)?.committedOffset === undefined
       ? undefined
-      : BigInt(mine.get(row.partition).committedOffset);
-  const moved = row => clamp(from(row) ?? row.start, row.start, row.end) - row.after,
-    sum = pick => (rows || []).reduce((n, row) => n + (pick(moved(row)) ? moved(row) : 0n), 0n);
-  const again = sum(n => n > 0n),
-    left = -sum(n => n < 0n),
-    owners = new Set((rows || []).map(row => mine.get(row.partition)?.owner).filter(Boolean)).size;
+      : BigInt(groupPartitions.get(row.partition).committedOffset);
+  const replayCount = row => clamp(committedOffset(row) ?? row.start, row.start, row.end) - row.after,
+    sum = pick => (rows || []).reduce((n, row) => n + (pick(replayCount(row)) ? replayCount(row) : 0n), 0n);
+  const replayed = sum(n => n > 0n),
+    skipped = -sum(n => n < 0n),
+    owners = new Set((rows || []).map(row => groupPartitions.get(row.partition)?.owner).filter(Boolean)).size;
   const target = {
-    time: `--to-timestamp ${wanted?.timestampMs ? isoTime(wanted.timestampMs) : "TIME"}`,
+    time: `--to-timestamp ${targetPosition?.timestampMs ? isoTime(targetPosition.timestampMs) : "TIME"}`,
     offset: `--to-offset ${text.trim() || "N"}`,
     earliest: "--to-earliest",
     latest: "--to-latest",
@@ -60,34 +65,38 @@ export function Reset({ name, topics, partitions, onClose }) {
       group: name,
       offsets: rows.map(row => ({ topic: { name: topic }, partition: row.partition, offset: String(row.after) })),
     });
-  const action = again ? `Read ${count(String(again))} again` : left ? `Leave ${count(String(left))} out` : "Set them";
-  return html`<${Dialog} title=${`Reset ${name}${topic ? ` in ${topic}` : ""}`} action=${action} isGrave isReady=${!!rows?.length && !owners} run=${run} onClose=${onClose}
-    command=${`weir group reset-offsets ${shell(name)} --topic ${shell((topic || "TOPIC") + (selected === "" ? "" : ":" + selected))} ${target}`}>
+  const action = replayed
+    ? `Replay ${plural(String(replayed), "record")}`
+    : skipped
+      ? `Skip ${plural(String(skipped), "record")}`
+      : "Reset offsets";
+  return html`<${Dialog} title=${`Reset ${name}${topic ? ` in ${topic}` : ""}`} action=${action} focusCancel isReady=${!!rows?.length && !owners} run=${run} onClose=${onClose}
+    command=${`weir group reset-offsets ${shellQuote(name)} --topic ${shellQuote((topic || "TOPIC") + (selected === "" ? "" : ":" + selected))} ${target}`}>
     <div class="row">
       <label class="row">To <select value=${to} onChange=${e => {
         setTo(e.target.value);
         if (e.target.value === "offset") setText("0");
-      }}>${TARGETS.map(([value, word]) => html`<option value=${value}>${word}</option>`)}</select></label>
-      ${to === "time" || to === "offset" ? html`<input value=${text} size="16" aria-label=${to === "time" ? "Time, as on this page" : "Offset"} aria-invalid=${!wanted} onInput=${e => setText(e.target.value)}/>` : ""}
+      }}>${TARGETS.map(([value, label]) => html`<option value=${value}>${label}</option>`)}</select></label>
+      ${to === "time" || to === "offset" ? html`<input value=${text} size="16" aria-label=${to === "time" ? "Time, in the selected time zone" : "Offset"} aria-invalid=${!targetPosition} onInput=${e => setText(e.target.value)}/>` : ""}
       ${
         topics.length === 1
           ? ""
           : html`<input list="topics" value=${topic} aria-label="Topic" placeholder="Topic" onChange=${e => {
               setTopic(e.target.value.trim());
-              setOnly("");
+              setOnlyPartition("");
             }}/><datalist id="topics">${topics.map(each => html`<option value=${each}/>`)}</datalist>`
       }
-      <select aria-label="Partitions" value=${only} onChange=${e => setOnly(e.target.value)}><option value="">all ${several(all.length, "partition")}</option>${all.map(i => html`<option value=${i}>partition ${i}</option>`)}</select>
+      <select aria-label="Partitions" value=${onlyPartition} onChange=${e => setOnlyPartition(e.target.value)}><option value="">all ${plural(all.length, "partition")}</option>${all.map(i => html`<option value=${i}>partition ${i}</option>`)}</select>
     </div>
-    ${wanted ? "" : html`<p data-s="degraded">${to === "time" ? TIME_FORMS : "An offset is a number."}</p>`}
-    ${described.error && html`<p data-s="broken">${described.error.message}</p>`}
-    <${Unavailable} failures=${offsets.failures} effect="left out"/>
+    ${targetPosition ? "" : html`<p data-status="degraded">${to === "time" ? TIME_FORMAT_HINT : "Enter the offset as a number."}</p>`}
+    ${described.error && html`<p data-status="broken">${described.error.message}</p>`}
+    <${Unavailable} failures=${offsets.failures} effect="excluded"/>
     ${
       rows
-        ? html`<${Scroller} label="Offsets after the reset"><table><thead><tr><th class="n">Partition</th><th class="n opt">Now</th><th class="n">After</th><th class="n">Read again</th></tr></thead><tbody>${rows.map(row => html`<tr key=${row.partition}><td class="n">${row.partition}</td><td class="n opt">${from(row) === undefined ? "no commit" : String(from(row))}</td><td class="n">${String(row.after)}</td><td class="n">${moved(row) < 0n ? `${count(String(-moved(row)))} left out` : count(String(moved(row)))}</td></tr>`)}</tbody></table></>
-      <p>${name} reads <b>${count(String(again))} records</b> again, and leaves ${left ? html`<b>${count(String(left))} out</b>` : "none out"}.</p>`
+        ? html`<${Scroller} label="Offsets after the reset"><table><thead><tr><th class="n">Partition</th><th class="n wide-only">Current</th><th class="n">New</th><th class="n">Replayed</th></tr></thead><tbody>${rows.map(row => html`<tr key=${row.partition}><td class="n">${row.partition}</td><td class="n wide-only">${committedOffset(row) === undefined ? "no commit" : String(committedOffset(row))}</td><td class="n">${String(row.after)}</td><td class="n">${replayCount(row) < 0n ? `${count(String(-replayCount(row)))} skipped` : count(String(replayCount(row)))}</td></tr>`)}</tbody></table></>
+      <p>${name} will replay <b>${plural(String(replayed), "record")}</b> and skip ${skipped ? html`<b>${count(String(skipped))}</b>` : "none"}.</p>`
         : ""
     }
-    ${owners ? html`<p data-s="degraded">${several(owners, "member")} still ${owners === 1 ? "reads. Stop it" : "read. Stop them"} first: a group is moved only while it is empty.</p>` : ""}
+    ${owners ? html`<p data-status="degraded">${plural(owners, "member")} ${owners === 1 ? "is still consuming. Stop it" : "are still consuming. Stop them"} first: offsets cannot be reset while a member owns the partition.</p>` : ""}
   </>`;
 }

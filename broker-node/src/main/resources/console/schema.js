@@ -1,26 +1,26 @@
-// Values that a registry's serialisers wrote: a zero, the schema's number, and what the schema says.
+// Decodes values in the schema registry wire format: a zero byte, a 4-byte schema id and the encoded value.
 import { useEffect, useState } from "./preact.js";
-import { schemaOf, textOf } from "./bytes.js";
+import { schemaIdOf, textOf } from "./bytes.js";
 import { avro } from "./avro.js";
 import { protobuf } from "./protobuf.js";
 
-const HEAD_BYTES = 5,
-  FORMS = { AVRO: avro, PROTOBUF: protobuf, JSON: () => bytes => textOf(bytes) };
+const HEADER_BYTES = 5,
+  DECODERS = { AVRO: avro, PROTOBUF: protobuf, JSON: () => bytes => textOf(bytes) };
 
-// By their numbers; a schema never changes.
+// Cached by id, because schemas are immutable.
 const schemas = new Map();
 
 async function load(id) {
-  let answer;
+  let body;
   try {
     const response = await fetch("schemas/" + id);
-    answer = await response.json();
+    body = await response.json();
   } catch {
-    answer = { error: { message: "the node does not answer" } };
+    body = { error: { message: "the node did not respond" } };
   }
-  if (answer.error) return { error: answer.error.message };
+  if (body.error) return { error: body.error.message };
   try {
-    return { type: answer.type, read: FORMS[answer.type](answer.schema, answer.references) };
+    return { type: body.type, read: DECODERS[body.type](body.schema, body.references) };
   } catch (e) {
     return { error: `schema ${id} cannot be read: ${e.message}` };
   }
@@ -28,7 +28,7 @@ async function load(id) {
 function find(id) {
   if (!schemas.has(id)) {
     const loading = load(id).then(found => {
-      // What was not there may be there later.
+      // Failures expire from the cache, because the schema may become available later.
       if (found.error) setTimeout(() => schemas.delete(id), 30000);
       schemas.set(id, found);
       return found;
@@ -40,29 +40,29 @@ function find(id) {
 function read(schema, bytes) {
   if (!schema?.read) return schema || {};
   try {
-    return { type: schema.type, text: schema.read(bytes.subarray(HEAD_BYTES)) };
+    return { type: schema.type, text: schema.read(bytes.subarray(HEADER_BYTES)) };
   } catch (e) {
     return { type: schema.type, error: e.message };
   }
 }
 
-// What is in the bytes, as JSON, once the schema is here: `{ id, type, text, error }`.
+// Returns `{ id, type, text, error }`, where `text` is the value as JSON once its schema has loaded.
 export function useSchema(bytes) {
-  const id = bytes && textOf(bytes) === undefined ? schemaOf(bytes) : undefined,
+  const id = bytes && textOf(bytes) === undefined ? schemaIdOf(bytes) : undefined,
     [, redraw] = useState(),
     schema = id && find(id);
   useEffect(() => {
-    let isOver = false;
-    if (schema instanceof Promise) schema.then(() => isOver || redraw({}));
+    let isUnmounted = false;
+    if (schema instanceof Promise) schema.then(() => isUnmounted || redraw({}));
     return () => {
-      isOver = true;
+      isUnmounted = true;
     };
   }, [schema]);
   return id ? { id, ...(schema instanceof Promise ? {} : read(schema, bytes)) } : {};
 }
 
-// The text of bytes that are some, or that a schema explains; undefined: there is none.
-export async function readable(bytes) {
-  const id = textOf(bytes) === undefined && schemaOf(bytes);
+// Returns the bytes as text, decoded with their schema if they have one, or undefined if they are binary.
+export async function decodeText(bytes) {
+  const id = textOf(bytes) === undefined && schemaIdOf(bytes);
   return id ? read(await find(id), bytes).text : textOf(bytes);
 }

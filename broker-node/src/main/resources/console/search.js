@@ -1,11 +1,11 @@
-// Searches the partitions of a topic backwards and merges their matches, the newest first. Within a partition the
-// order is that of its offsets, whatever its timestamps say.
+// Searches the partitions of a topic backwards and merges their matches, newest first. Within a partition, matches are
+// in offset order regardless of their timestamps.
 import { call } from "./api.js";
 
 // A browser opens at most six connections to a node, and the event stream takes one.
-export const CALLS_MAX = 5;
+export const MAX_CONCURRENT_CALLS = 5;
 
-// A FoundRecord of the API with its partition, and with the defaults that JSON leaves out.
+// Returns a FoundRecord of the API with its partition, and with the default values that JSON omits.
 export const toMatch = (partition, found) => ({
   partition,
   ...found,
@@ -25,7 +25,7 @@ function newest(queues) {
 
 // A match is first buffered with its partition, and becomes "settled" once no other partition can have a newer
 // one. Both kinds are visible through matches(), so that a partition without matches does not hide the others.
-export class Finder {
+export class RecordSearch {
   // before: exclusive offsets by partition; absent means the end.
   // failures: [{ partition, error }] for partitions that are known to be unavailable.
   constructor({ topic, partitions, filter, before = {}, failures = [], valueBytes, perCall = 50 }) {
@@ -78,7 +78,7 @@ export class Finder {
       onProgress();
       // Calls that are still running are awaited even if no longer needed, so that their failures are reported.
       if (!needed.length && !running.size) return;
-      for (const cursor of needed.filter(each => !running.has(each)).slice(0, CALLS_MAX - running.size)) {
+      for (const cursor of needed.filter(each => !running.has(each)).slice(0, MAX_CONCURRENT_CALLS - running.size)) {
         running.set(
           cursor,
           this.fetch(cursor, signal).finally(() => running.delete(cursor)),
@@ -130,7 +130,7 @@ export class Finder {
     cursor.buffered.push(...found);
     cursor.before = response.nextBeforeOffset || "0";
     cursor.isEnded = !!response.ended;
-    // The node may have looked beyond the last match that it returned.
+    // The node may have scanned beyond the last match that it returned.
     cursor.frontierMs = found.length ? timeOf(found.at(-1)) : Number(response.searchedBackToMs ?? cursor.frontierMs);
     this.searchedBytes += Number(response.searchedBytes || 0);
     this.skippedRecords += Number(response.skippedRecords || 0);

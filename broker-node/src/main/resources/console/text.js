@@ -1,8 +1,8 @@
-// Displays keys and values: as a one-line preview, and in full. Nothing is parsed and written again, so digits, order
-// and escapes stay as they are stored.
+// Displays keys and values, as a one-line preview and in full. JSON is tokenized rather than parsed, so digits, field
+// order and escapes appear as stored.
 import { html } from "./preact.js";
 import { tokens } from "./bytes.js";
-import { count } from "./words.js";
+import { count } from "./format.js";
 
 const PREVIEW_CHARS = 2000;
 const PREVIEW_FIELDS = 14;
@@ -13,21 +13,22 @@ const SHOWN_CHARS_MAX = 2000000;
 const BLOCK_CHARS = 2000;
 
 // Bidirectional overrides, embeddings and isolates reverse the text after them, so they are shown as escapes.
-export const visible = text => text.replace(/[\u202a-\u202e\u2066-\u2069]/g, c => "\\u" + c.charCodeAt(0).toString(16));
+export const escapeBidi = text =>
+  text.replace(/[\u202a-\u202e\u2066-\u2069]/g, c => "\\u" + c.charCodeAt(0).toString(16));
 
 // Splits a text into pieces, { text, tag }, so that the first of the search words is highlighted.
 function highlighted(text, words = "") {
-  const wanted = words
+  const patterns = words
     .split(/[\s"]+/)
     .filter(Boolean)
     .map(word => word.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"));
-  const hit = wanted.length ? new RegExp(wanted.join("|"), "i").exec(text) : null;
+  const hit = patterns.length ? new RegExp(patterns.join("|"), "i").exec(text) : null;
   if (!hit) return [{ text }];
   const end = hit.index + hit[0].length;
   return [{ text: text.slice(0, hit.index) }, { text: hit[0], tag: "mark" }, { text: text.slice(end) }];
 }
 
-const render = pieces => pieces.map(({ text, tag }) => (tag ? html`<${tag}>${visible(text)}</>` : visible(text)));
+const render = pieces => pieces.map(({ text, tag }) => (tag ? html`<${tag}>${escapeBidi(text)}</>` : escapeBidi(text)));
 
 const unquoted = text => text.replace(/^"(.*)"$/s, "$1");
 
@@ -138,6 +139,6 @@ export function LongText({ text = "", pieces, words }) {
   const hidden = pieces ? 0 : text.length - SHOWN_CHARS_MAX;
   return html`<pre tabindex="0" role="region" aria-label="Value">
     ${all.map(block => html`<span class="block">${render(block)}</span>`)}
-    ${hidden > 0 && html`<em class="block soft">${count(hidden)} more characters: use Copy or Save.</em>`}
+    ${hidden > 0 && html`<em class="block muted">${count(hidden)} more characters: use Copy or Save.</em>`}
   </pre>`;
 }

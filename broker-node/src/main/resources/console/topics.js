@@ -1,26 +1,38 @@
-// All topics: found at once, sorted and cut by the node.
+// The topic list, which the node filters, sorts and paginates.
 import { html, useState } from "./preact.js";
 import { call, useCall } from "./api.js";
-import { By, Choice, Dialog, link, Pages, Search, show, State, Trouble, useSteady, Waiting } from "./parts.js";
-import { ago, count, rate, several, shell, size } from "./words.js";
+import {
+  SortHeader,
+  FilterButtons,
+  Dialog,
+  link,
+  Pagination,
+  SearchInput,
+  setParams,
+  Status,
+  ErrorBanner,
+  useStableOrder,
+  SkeletonRows,
+} from "./components.js";
+import { ago, count, rate, plural, shellQuote, size } from "./format.js";
 
-const MAX = 100;
-const KINDS = [
+const PAGE_SIZE = 100;
+const FILTERS = [
   ["", "All"],
-  ["TOPIC_FILTER_UNHEALTHY", "Not well"],
-  ["TOPIC_FILTER_NO_CONSUMERS", "No reader"],
-  ["TOPIC_FILTER_IDLE", "Idle 30 days"],
+  ["TOPIC_FILTER_UNHEALTHY", "Unhealthy"],
+  ["TOPIC_FILTER_NO_CONSUMERS", "No consumers"],
+  ["TOPIC_FILTER_IDLE", "Idle for 30 days"],
 ];
 
-export const Health = ({ of }) =>
-  of.offlinePartitions
-    ? html`<${State} is="broken">${of.offlinePartitions} of ${of.partitions} not led</>`
-    : of.underReplicatedPartitions
-      ? html`<${State} is="degraded">${of.underReplicatedPartitions} of ${of.partitions} behind</>`
-      : html`<span class="soft">all</span>`;
+export const Health = ({ topic }) =>
+  topic.offlinePartitions
+    ? html`<${Status} kind="broken">${topic.offlinePartitions} of ${topic.partitions} offline</>`
+    : topic.underReplicatedPartitions
+      ? html`<${Status} kind="degraded">${topic.underReplicatedPartitions} of ${topic.partitions} under-replicated</>`
+      : html`<span class="muted">healthy</span>`;
 
 export function Topics({ values }) {
-  const [isMaking, setMaking] = useState(false);
+  const [isCreating, setCreating] = useState(false);
   const { q = "", kind = "", by = "", up, skip = "0" } = values;
   const request = {
     nameContains: q.trim(),
@@ -28,76 +40,77 @@ export function Topics({ values }) {
     order: by || undefined,
     ascending: !!up,
     skip: Number(skip) || 0,
-    max: MAX,
+    max: PAGE_SIZE,
   };
-  const { data, error, atMs, again } = useCall("ClusterStatusService/SearchTopics", request);
-  const topics = useSteady(data && (data.topics || []), "name", JSON.stringify(request));
-  const sort = (order, isUp) => show({ by: order, up: isUp ? 1 : "", skip: "" }),
-    sorted = { is: by, isUp: !!up, onSort: sort };
+  const { data, error, atMs, refresh } = useCall("ClusterStatusService/SearchTopics", request);
+  const topics = useStableOrder(data && (data.topics || []), "name", JSON.stringify(request));
+  const sort = (order, isAscending) => setParams({ by: order, up: isAscending ? 1 : "", skip: "" }),
+    sortProps = { currentOrder: by, isAscending: !!up, onSort: sort };
   return html`
-    <div class="head"><div><h1>Topics</h1><p>${data ? `${several(data.totalTopics, "topic")}, ${several(data.totalPartitions, "partition")}, ${size(data.totalBytes)} in one copy` : " "}</p></div>
-      <button class="go" onClick=${() => setMaking(true)}>New topic</button></div>
-    <${Trouble} of=${error} atMs=${atMs}/>
+    <div class="page-header"><div><h1>Topics</h1><p>${data ? `${plural(data.totalTopics, "topic")}, ${plural(data.totalPartitions, "partition")}, ${size(data.totalBytes)} before replication` : " "}</p></div>
+      <button class="primary" onClick=${() => setCreating(true)}>New topic</button></div>
+    <${ErrorBanner} error=${error} atMs=${atMs}/>
     <section class="panel">
-      <search class="row"><${Search} value=${q} hint="Filter by name" label="Filter topics by name" onInput=${text => show({ q: text, skip: "" })}/>
-        <${Choice} is=${kind} onChoose=${next => show({ kind: next, skip: "" })} all=${KINDS.map(([value, name], i) => [value, name, data && count(data.countsByFilter?.[i])])}/></search>
+      <search class="row"><${SearchInput} value=${q} hint="Filter by name" label="Filter topics by name" onInput=${text => setParams({ q: text, skip: "" })}/>
+        <${FilterButtons} selected=${kind} onChoose=${next => setParams({ kind: next, skip: "" })} options=${FILTERS.map(([value, name], i) => [value, name, data && count(data.countsByFilter?.[i])])}/></search>
       <table id="topics"><thead><tr>
-        <${By} ...${sorted} order="TOPIC_ORDER_NAME" class="fill">Topic</><${By} ...${sorted} order="TOPIC_ORDER_PARTITIONS" class="n opt">Partitions</><th>In sync</th>
-        <${By} ...${sorted} order="" class="n">Size</><${By} ...${sorted} order="TOPIC_ORDER_WRITTEN" class="n opt">Written</>
-        <${By} ...${sorted} order="TOPIC_ORDER_GROUPS" class="n opt">Groups</><${By} ...${sorted} order="TOPIC_ORDER_LAST_WRITE" class="n opt">Last write</>
+        <${SortHeader} ...${sortProps} order="TOPIC_ORDER_NAME" class="fill">Topic</><${SortHeader} ...${sortProps} order="TOPIC_ORDER_PARTITIONS" class="n wide-only">Partitions</><th>Health</th>
+        <${SortHeader} ...${sortProps} order="" class="n">Size</><${SortHeader} ...${sortProps} order="TOPIC_ORDER_WRITTEN" class="n wide-only">Bytes in</>
+        <${SortHeader} ...${sortProps} order="TOPIC_ORDER_GROUPS" class="n wide-only">Groups</><${SortHeader} ...${sortProps} order="TOPIC_ORDER_LAST_WRITE" class="n wide-only">Last write</>
       </tr></thead><tbody>${
         topics
           ? topics.map(
               each => html`<tr key=${each.name}>
-        <th scope="row" class="fill"><a href=${link("topic", { name: each.name })}>${each.name}</a></th><td class="n opt">${count(each.partitions)}</td><td><${Health} of=${each}/></td>
-        <td class="n">${each.sizeBytes === undefined ? html`<span class="soft" title="Nobody has used it since its nodes started">at rest</span>` : size(each.sizeBytes)}</td><td class="n opt">${rate(each.bytesPerSecond)}</td>
-        <td class="n opt">${each.groups ? count(each.groups) : "–"}</td><td class="n opt">${each.lastWriteMs ? ago(each.lastWriteMs) : "–"}</td></tr>`,
+        <th scope="row" class="fill"><a href=${link("topic", { name: each.name })}>${each.name}</a></th><td class="n wide-only">${count(each.partitions)}</td><td><${Health} topic=${each}/></td>
+        <td class="n">${each.sizeBytes === undefined ? html`<span class="muted" title="The topic has not been used since its leaders started">not loaded</span>` : size(each.sizeBytes)}</td><td class="n wide-only">${rate(each.bytesPerSecond)}</td>
+        <td class="n wide-only">${each.groups ? count(each.groups) : "–"}</td><td class="n wide-only">${each.lastWriteMs ? ago(each.lastWriteMs) : "–"}</td></tr>`,
             )
-          : html`<${Waiting} columns="7"/>`
+          : html`<${SkeletonRows} columns="7"/>`
       }</tbody></table>
       ${
         topics && !topics.length
           ? q || kind
-            ? html`<p class="empty">No topic ${kind ? "is like that" : "has"} ${q ? html`“<b>${q}</b>” in its name` : ""}.</p>`
-            : html`<div class="empty stack"><p>No topics yet.</p><button class="go" onClick=${() => setMaking(true)}>New topic</button><code>weir topic create orders --partitions 6</code></div>`
+            ? html`<p class="empty">No topics match${q ? html` “<b>${q}</b>”` : ""}${kind ? `${q ? " and" : ""} this filter` : ""}.</p>`
+            : html`<div class="empty stack"><p>No topics yet.</p><button class="primary" onClick=${() => setCreating(true)}>New topic</button><code>weir topic create orders --partitions 6</code></div>`
           : ""
       }
-      <${Pages} skip=${request.skip} max=${MAX} shown=${topics?.length || 0} matches=${data?.matches || 0} onSkip=${n => show({ skip: n || "" }, true)}/>
+      <${Pagination} skip=${request.skip} max=${PAGE_SIZE} shown=${topics?.length || 0} matches=${data?.matches || 0} onSkip=${n => setParams({ skip: n || "" }, true)}/>
     </section>
     ${
-      isMaking &&
+      isCreating &&
       html`<${NewTopic} onClose=${() => {
-        setMaking(false);
-        again();
+        setCreating(false);
+        refresh();
       }}/>`
     }`;
 }
 
-const KEEPS = [
-  ["", "as the cluster does"],
+const RETENTION_OPTIONS = [
+  ["", "cluster default"],
   ["86400000", "1 day"],
   ["604800000", "7 days"],
   ["2592000000", "30 days"],
-  ["-1", "for ever"],
-  ["compact", "the newest of each key"],
+  ["-1", "unlimited"],
+  ["compact", "compact: latest record per key"],
 ];
 
 function NewTopic({ onClose }) {
   const [name, setName] = useState(""),
     [partitions, setPartitions] = useState("6"),
     [replicas, setReplicas] = useState(""),
-    [keep, setKeep] = useState("");
-  const configs = keep === "compact" ? { "cleanup.policy": "compact" } : keep ? { "retention.ms": keep } : {};
+    [retention, setRetention] = useState("");
+  const configs =
+    retention === "compact" ? { "cleanup.policy": "compact" } : retention ? { "retention.ms": retention } : {};
   const command = [
     "weir topic create",
-    shell(name || "NAME"),
+    shellQuote(name || "NAME"),
     "--partitions",
     partitions || 0,
     ...(replicas ? ["--replication-factor", replicas] : []),
     ...Object.entries(configs).map(([k, v]) => `--config ${k}=${v}`),
   ].join(" ");
-  const isName = /^[\w.-]{1,249}$/.test(name);
-  const make = async () => {
+  const isValidName = /^[\w.-]{1,249}$/.test(name);
+  const create = async () => {
     await call("AdminService/CreateTopic", {
       name,
       partitions: Number(partitions),
@@ -106,13 +119,13 @@ function NewTopic({ onClose }) {
     });
     location.hash = link("topic", { name });
   };
-  const number = (value, set, label, hint, advice) =>
+  const numberField = (value, set, label, hint, advice) =>
     html`<label>${label} <small>${advice}</small><input inputmode="numeric" pattern="[0-9]*" value=${value} placeholder=${hint} onInput=${e => set(e.target.value.trim())}/></label>`;
-  return html`<${Dialog} title="New topic" action=${name ? `Make ${name}` : "Make it"} isReady=${isName && /^\d+$/.test(partitions) && /^\d*$/.test(replicas)} command=${command} run=${make} onClose=${onClose}>
+  return html`<${Dialog} title="New topic" action=${name ? `Create ${name}` : "Create"} isReady=${isValidName && /^\d+$/.test(partitions) && /^\d*$/.test(replicas)} command=${command} run=${create} onClose=${onClose}>
     <label>Name <input value=${name} autocomplete="off" spellcheck="false" onInput=${e => setName(e.target.value)}/></label>
-    ${name && !isName ? html`<p data-s="degraded">A name has letters, digits, dots, hyphens and underscores, and nothing else.</p>` : ""}
-    ${number(partitions, setPartitions, "Partitions", "", "as many as programs are to read at once; more can be added")}
-    ${number(replicas, setReplicas, "Replicas", "3, or as many as there are nodes", "each on another node")}
-    <label class="row">Keeps records <select value=${keep} onChange=${e => setKeep(e.target.value)}>${KEEPS.map(([value, text]) => html`<option value=${value}>${text}</option>`)}</select></label>
+    ${name && !isValidName ? html`<p data-status="degraded">A name can contain only letters, digits, dots, hyphens and underscores, up to 249 characters.</p>` : ""}
+    ${numberField(partitions, setPartitions, "Partitions", "", "limits the parallel consumers in a group; can be increased later")}
+    ${numberField(replicas, setReplicas, "Replication factor", "3, or the number of nodes if fewer", "each replica is on a different node")}
+    <label class="row">Retention <select value=${retention} onChange=${e => setRetention(e.target.value)}>${RETENTION_OPTIONS.map(([value, text]) => html`<option value=${value}>${text}</option>`)}</select></label>
   </>`;
 }

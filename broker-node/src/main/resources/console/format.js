@@ -1,8 +1,9 @@
-// Numbers, sizes and times as people say them. Numbers of 64 bits come as texts and stay exact.
+// Formats and parses numbers, sizes and times. 64-bit numbers arrive as strings and keep their precision.
 
-const commas = new Intl.NumberFormat("en");
-export const count = n => commas.format(typeof n === "string" ? BigInt(n) : n || 0);
-export const several = (n, one, many = one + "s") => `${count(n)} ${Number(n) === 1 ? one : many}`;
+const numberFormat = new Intl.NumberFormat("en");
+export const count = n => numberFormat.format(typeof n === "string" ? BigInt(n) : n || 0);
+export const plural = (n, singular, pluralForm = singular + "s") =>
+  `${count(n)} ${Number(n) === 1 ? singular : pluralForm}`;
 
 const UNITS = ["B", "kB", "MB", "GB", "TB", "PB"];
 export function size(bytes) {
@@ -34,10 +35,10 @@ export function ago(ms, now = Date.now()) {
   return t < MIN ? "now" : duration(t).replace(/ min .*/, " min") + " ago";
 }
 
-// One switch for every time on the page: UTC, or the reader's own.
+// Selects UTC or the browser's time zone for all times on the page.
 export const zone = { isLocal: false };
-const two = n => String(n).padStart(2, "0");
-function parts(ms) {
+const pad2 = n => String(n).padStart(2, "0");
+function dateParts(ms) {
   const d = new Date(Number(ms));
   if (Number(ms) < 0 || isNaN(d)) return undefined;
   return zone.isLocal
@@ -61,45 +62,45 @@ function parts(ms) {
       };
 }
 export const day = ms => {
-  const p = parts(ms);
-  return p && `${p.y}-${two(p.m)}-${two(p.d)}`;
+  const p = dateParts(ms);
+  return p && `${p.y}-${pad2(p.m)}-${pad2(p.d)}`;
 };
 export const minute = ms => {
-  const p = parts(ms);
-  return p && `${two(p.h)}:${two(p.min)}`;
+  const p = dateParts(ms);
+  return p && `${pad2(p.h)}:${pad2(p.min)}`;
 };
 export const second = ms => {
-  const p = parts(ms);
-  return p && `${two(p.h)}:${two(p.min)}:${two(p.s)}`;
+  const p = dateParts(ms);
+  return p && `${pad2(p.h)}:${pad2(p.min)}:${pad2(p.s)}`;
 };
-export const exact = ms => {
-  const p = parts(ms);
+export const exactTime = ms => {
+  const p = dateParts(ms);
   return p && `${second(ms)}.${String(p.ms).padStart(3, "0")}`;
 };
 const MONTHS = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(" ");
-// The time of today, the day of before.
-export function when(ms, time = minute) {
-  const p = parts(ms);
+// Formats a timestamp as a time if it is today, and with its date otherwise.
+export function timeOrDate(ms, time = minute) {
+  const p = dateParts(ms);
   if (!p) return String(ms);
   return day(ms) === day(Date.now()) ? time(ms) : `${p.d} ${MONTHS[p.m - 1]}` + (time === minute ? "" : " " + time(ms));
 }
 
-// "2026-12-20 14:00", "14:00" for today, or milliseconds since 1970. Undefined: neither.
-export function toMs(text) {
+// Parses "2026-12-20 14:00", "14:00" (today) or epoch milliseconds. Returns undefined for any other text.
+export function parseTime(text) {
   const t = text.trim(),
-    found = /^(?:(\d{4})-(\d\d?)-(\d\d?))?[ T]?(?:(\d\d?):(\d\d)(?::(\d\d)(?:\.(\d{1,3}))?)?)?Z?$/.exec(t);
+    match = /^(?:(\d{4})-(\d\d?)-(\d\d?))?[ T]?(?:(\d\d?):(\d\d)(?::(\d\d)(?:\.(\d{1,3}))?)?)?Z?$/.exec(t);
   if (/^\d{5,}$/.test(t)) return Number(t) <= 8.64e15 ? Number(t) : undefined;
-  if (!t || !found || (!found[1] && !found[4])) return undefined;
-  const now = parts(Date.now()),
-    [, y = now.y, m = now.m, d = now.d, h = 0, min = 0, s = 0, ms = "0"] = found;
-  const at = [Number(y), m - 1, Number(d), Number(h), Number(min), Number(s), Number(ms.padEnd(3, "0"))];
-  return zone.isLocal && !t.endsWith("Z") ? new Date(...at).getTime() : Date.UTC(...at);
+  if (!t || !match || (!match[1] && !match[4])) return undefined;
+  const now = dateParts(Date.now()),
+    [, y = now.y, m = now.m, d = now.d, h = 0, min = 0, s = 0, ms = "0"] = match;
+  const fields = [Number(y), m - 1, Number(d), Number(h), Number(min), Number(s), Number(ms.padEnd(3, "0"))];
+  return zone.isLocal && !t.endsWith("Z") ? new Date(...fields).getTime() : Date.UTC(...fields);
 }
 
-export const TIME_FORMS = "A time is 2026-12-20 14:00, 14:00, or milliseconds since 1970.";
+export const TIME_FORMAT_HINT = "Enter a time as 2026-12-20 14:00, 14:00, or epoch milliseconds.";
 
-// A time as the command line takes it.
+// Formats a time for use as a command-line argument.
 export const isoTime = ms => new Date(Number(ms)).toISOString().replace(/(:00)?\.000Z/, "Z");
 
-// As a shell takes it: whoever names things must not write commands.
-export const shell = text => (/^[\w.@:,+=/-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`);
+// Quotes a shell argument, so that a topic or group name cannot inject commands.
+export const shellQuote = text => (/^[\w.@:,+=/-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`);

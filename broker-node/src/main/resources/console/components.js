@@ -1,0 +1,228 @@
+// Routing helpers and the UI components that the pages share.
+import { html, useEffect, useRef, useState } from "./preact.js";
+import { minute, timeOrDate, exactTime } from "./format.js";
+
+// Returns the URL of a page. All view state is in the fragment, so that links can be shared and the back button works.
+export const link = (page, values = {}) =>
+  "#" +
+  page +
+  ([...Object.entries(values)].some(([, v]) => v !== undefined && v !== "")
+    ? "?" + new URLSearchParams(Object.entries(values).filter(([, v]) => v !== undefined && v !== ""))
+    : "");
+export function currentRoute() {
+  const [page, query = ""] = location.hash.slice(1).split(/\?(.*)/s);
+  return { page: page || "overview", values: Object.fromEntries(new URLSearchParams(query)) };
+}
+// Updates the given URL parameters and keeps the others. With `addToHistory`, adds a browser history entry.
+export function setParams(values, addToHistory = false) {
+  const route = currentRoute();
+  history[addToHistory ? "pushState" : "replaceState"](null, "", link(route.page, { ...route.values, ...values }));
+  dispatchEvent(new Event("hashchange"));
+}
+
+export const Status = ({ kind, children }) => html`<span data-status=${kind}>${children}</span>`;
+export const Time = ({ ms, as = timeOrDate }) =>
+  html`<time title=${exactTime(ms) ? new Date(Number(ms)).toISOString() : undefined}>${as(ms) ?? String(ms)}</time>`;
+export const Bar = ({ share, next = 0 }) =>
+  html`<svg class="bar" aria-hidden="true">${next ? html`<rect class="next" width=${Math.min(100, next * 100) + "%"} height="100%"/>` : ""}<rect width=${Math.max(0, Math.min(100, share * 100)) + "%"} height="100%"/></svg>`;
+
+export function Sparkline({ values, label }) {
+  if (values.length < 2) return "";
+  const max = Math.max(...values, 1),
+    step = 60 / (values.length - 1);
+  const path = values.map((v, i) => `${(i * step).toFixed(1)} ${(14 - (12 * v) / max).toFixed(1)}`).join(" ");
+  return html`<svg class="spark" viewBox="0 0 60 16" role="img" aria-label=${label}><path d=${"M" + path}/></svg>`;
+}
+
+// A finding's title, with a link to the topic, group or node that it concerns.
+function FindingTitle({ finding }) {
+  const name =
+    finding.topic ??
+    finding.group ??
+    (finding.node === undefined ? undefined : `[Nn]odes? ${finding.node}(?: and \\d+|, \\d+)*`);
+  if (name === undefined) return finding.title;
+  const pattern =
+    finding.node === undefined
+      ? name.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&") + (finding.topic ? "(?:-\\d+)?" : "")
+      : name;
+  const match = new RegExp(pattern).exec(finding.title);
+  const href =
+    finding.topic !== undefined
+      ? link("topic", { name: finding.topic })
+      : finding.group !== undefined
+        ? link("group", { name: finding.group })
+        : link("nodes");
+  if (!match) return html`<a href=${href}>${finding.title}</a>`;
+  return html`${finding.title.slice(0, match.index)}<a href=${href}>${match[0]}</a>${finding.title.slice(match.index + match[0].length)}`;
+}
+const severity = { SEVERITY_BROKEN: "broken", SEVERITY_DEGRADED: "degraded" };
+export const Findings = ({ findings = [], children }) =>
+  findings.length === 0
+    ? ""
+    : html`
+  <section class="panel" aria-label="Findings"><ol class="findings">${findings.map(
+    each => html`
+    <li key=${each.title} data-status=${severity[each.severity] || "unknown"}>
+      <div><h2><${FindingTitle} finding=${each}/></h2><p>${each.detail}</p></div>
+      <span class="push">${each.actionRequired ? html`<b>Action required</b>` : "Resolves automatically"} ${Number(each.sinceMs) > 0 ? html`<small>since <${Time} ms=${each.sinceMs}/></small>` : ""}</span>
+    </li>`,
+  )}</ol>${children}</section>`;
+
+// An error banner. The page keeps showing its last data, from the time `atMs`, below it.
+export const ErrorBanner = ({ error, atMs }) =>
+  !error
+    ? ""
+    : html`
+  <section class="panel" role="alert"><ol class="findings"><li data-status="unknown">
+    <div><h2>${error.message[0].toUpperCase() + error.message.slice(1)}</h2><p>${atMs ? html`Showing data from <${Time} ms=${atMs} as=${exactTime}/>.` : "Retrying automatically."}</p></div>
+  </li></ol></section>`;
+
+// Whether the node that serves this page cannot confirm that its metadata is current.
+export const isStale = health =>
+  !!health.data && (!health.data.quorum || health.data.status === "HEALTH_STATUS_UNKNOWN");
+export const StaleNotice = ({ health }) =>
+  !isStale(health)
+    ? ""
+    : html`
+  <section class="panel" role="alert"><ol class="findings"><li data-status="unknown">
+    <div><h2>This page may be out of date</h2><p>${health.data.title} See the <a href=${link("overview")}>overview</a>.</p></div>
+  </li></ol></section>`;
+
+// Skeleton table rows, shown if loading takes longer than 300 ms.
+export function SkeletonRows({ columns, rows = 3 }) {
+  const [isShown, setShown] = useState(false);
+  useEffect(() => {
+    const t = setTimeout(() => setShown(true), 300);
+    return () => clearTimeout(t);
+  }, []);
+  return isShown
+    ? Array.from(
+        { length: rows },
+        (_, i) =>
+          html`<tr key=${i} aria-busy="true">${Array.from({ length: columns }, () => html`<td><i class="skeleton"></i></td>`)}</tr>`,
+      )
+    : "";
+}
+
+export const SearchInput = ({ value, hint, label, onInput, mono }) => html`
+  <input type="search" class=${mono ? "mono" : ""} value=${value || ""} placeholder=${hint} aria-label=${label} onInput=${e => onInput(e.target.value)}/><kbd>/</kbd>`;
+export const FilterButtons = ({ options, selected, onChoose }) =>
+  html`<span class="row">${options.map(
+    ([value, name, n]) => html`
+  <button key=${value} aria-pressed=${String(value === selected)} onClick=${() => onChoose(value)}>${name} ${n === undefined ? "" : html`<small>${n}</small>`}</button>`,
+  )}</span>`;
+// A column header that sorts the table when clicked.
+export const SortHeader = ({ order, currentOrder, isAscending, onSort, children, ...rest }) => html`
+  <th ...${rest} aria-sort=${order !== currentOrder ? undefined : isAscending ? "ascending" : "descending"}><button onClick=${() => onSort(order, order === currentOrder ? !isAscending : false)}>${children}</button></th>`;
+
+// Returned by a dialog's `run` to keep the dialog open, for example to show a result.
+export const KEEP_OPEN = Symbol("stays");
+
+// A modal dialog that calls `run` on submit and displays its error. With `focusCancel`, the initial focus is on the
+// close button. While `onStop` is set, work is in progress: a Stop button replaces the close button, and Escape stops
+// too.
+export function Dialog({
+  title,
+  action,
+  isDestructive,
+  isReady = true,
+  focusCancel = isDestructive,
+  isDone,
+  command,
+  run,
+  onStop,
+  onClose,
+  close = "Cancel",
+  children,
+}) {
+  const dialogRef = useRef(),
+    [state, setState] = useState({});
+  useEffect(() => {
+    dialogRef.current.showModal();
+    if (focusCancel) dialogRef.current.querySelector(".push[type=button]").focus();
+  }, []);
+  const submit = async e => {
+    e.preventDefault();
+    if (!isReady || state.isBusy) return;
+    setState({ isBusy: true });
+    try {
+      if ((await run()) === KEEP_OPEN) setState({});
+      else dialogRef.current?.close();
+    } catch (error) {
+      setState({ error });
+    }
+  };
+  const stop =
+    onStop &&
+    (e => {
+      e.preventDefault();
+      onStop();
+    });
+  return html`<dialog ref=${dialogRef} aria-label=${title} onClose=${onClose} onCancel=${stop}
+      onClick=${e => e.stopPropagation()}>
+    <form class="stack" onSubmit=${submit} onInput=${() => state.error && setState({})}>
+    <h2>${title}</h2>
+    ${children}
+    ${state.error && html`<p data-status="broken" role="alert">${state.error.message}</p>`}
+    ${command && html`<code class="cmd">${command}</code>`}
+    <div class="row">
+      <button type="button" class="push" onClick=${stop || (() => dialogRef.current.close())}>${stop ? "Stop" : close}</button>
+      ${action && html`<button class=${isDestructive ? "danger" : isDone ? "" : "primary"} disabled=${!isReady || state.isBusy}>${state.isBusy ? "…" : action}</button>`}</div>
+  </form></dialog>`;
+}
+
+// A scrollable panel that is reachable by keyboard.
+export const Scroller = ({ label, children }) =>
+  html`<div class="panel" tabindex="0" role="region" aria-label=${label}>${children}</div>`;
+
+// Downloads text or bytes as a file.
+export function download(name, content) {
+  const href = URL.createObjectURL(new Blob([content]));
+  Object.assign(document.createElement("a"), { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), 1000);
+}
+
+export const Pagination = ({ skip, max, shown, matches, onSkip }) =>
+  !matches && !skip
+    ? ""
+    : html`
+  <footer class="row note"><span>${matches === 0 ? "" : shown === matches ? `${matches.toLocaleString("en")} total` : `${(skip + 1).toLocaleString("en")} to ${(skip + shown).toLocaleString("en")} of ${matches.toLocaleString("en")}`}</span>
+    ${matches > max || skip > 0 ? html`<button class="push" disabled=${skip === 0} onClick=${() => onSkip(Math.max(0, skip - max))}>Previous</button> <button disabled=${skip + shown >= matches} onClick=${() => onSkip(skip + max)}>Next</button>` : ""}</footer>`;
+
+// Keeps rows in their previous order until `order` changes, so that a refresh does not move a row under the pointer.
+export function useStableOrder(rows, name, order) {
+  const last = useRef({ order: undefined, names: [] });
+  if (!rows) return rows;
+  if (last.current.order !== order) last.current = { order, names: [] };
+  const positions = new Map(last.current.names.map((n, i) => [n, i]));
+  const stable = rows
+    .map((row, i) => [positions.get(row[name]) ?? 1e6 + i, row])
+    .sort((a, b) => a[0] - b[0])
+    .map(([, row]) => row);
+  last.current.names = stable.map(row => row[name]);
+  return stable;
+}
+
+export async function copy(text) {
+  try {
+    await navigator.clipboard.writeText(text);
+    return true;
+  } catch {
+    // The Clipboard API is unavailable over plain HTTP.
+  }
+  const field = document.createElement("textarea");
+  field.value = text;
+  (document.querySelector("dialog[open]") || document.body).append(field);
+  field.select();
+  const isDone = document.execCommand("copy");
+  field.remove();
+  return isDone;
+}
+export const CopyButton = ({ text, children = "Copy" }) => {
+  const [feedback, setFeedback] = useState("");
+  return html`<button type="button" onClick=${async () => {
+    setFeedback((await copy(text())) ? "Copied" : "Copy failed");
+    setTimeout(() => setFeedback(""), 1500);
+  }}>${feedback || children}</button>`;
+};
+export { minute };
