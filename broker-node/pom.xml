@@ -10,7 +10,7 @@
 
   <artifactId>broker-node</artifactId>
 
-  <description>One node: partitions, gRPC services, configuration, command line.</description>
+  <description>The Weir binary: node start-up, the gRPC and Kafka protocol adapters, the console and the CLI.</description>
 
   <dependencies>
     <dependency>
@@ -120,8 +120,8 @@
         <artifactId>maven-clean-plugin</artifactId>
         <executions>
           <execution>
-            <!-- What is in lib is packed: no jar of an earlier build may be there. Nor its list of contents, which an
-                 offline build does not make. -->
+            <!-- Everything in lib is packed into the binary, so remove the jars of earlier builds. Also remove the old
+                 SBOM, which an offline build does not regenerate. -->
             <id>old-libraries</id>
             <phase>prepare-package</phase>
             <goals>
@@ -147,7 +147,7 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <!-- Kafka's client as programs have it: KafkaClientVersionsTest says why these. -->
+            <!-- Released versions of Kafka's Java client. KafkaClientVersionsTest explains the selection. -->
             <id>fetch-kafka-clients</id>
             <phase>process-test-resources</phase>
             <goals>
@@ -204,7 +204,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- Behind the others: executions of a phase run in this order. -->
+        <!-- Must come last, because the executions of a phase run in declaration order. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <executions>

@@ -8,11 +8,12 @@ import java.lang.classfile.ClassTransform;
 import java.lang.classfile.CodeTransform;
 import java.util.Map;
 
-/// Classes compiled for Java 5 have no stack maps: the JVM's cache does not take them, so each
-/// start would read and verify them anew, picocli's first of all. They get stack maps here.
+/// A build step that adds stack map frames to library classes compiled for Java 5 or earlier. The
+/// JVM's AOT cache excludes classes without them, so every start would otherwise load and verify
+/// these classes again, most notably picocli's.
 final class OldClasses {
 
-    /// Classes of a later version have stack maps.
+    /// The first class file version with stack maps (Java 6).
     private static final int MIN_MAJOR_VERSION = 50;
 
     private static final int MAJOR_VERSION_OFFSET = 7;
@@ -20,9 +21,9 @@ final class OldClasses {
 
     private OldClasses() {}
 
-    /// Replaces the old ones.
+    /// Replaces each old class in `entries` with a copy that has stack maps.
     ///
-    /// @param entries of a jar, by name
+    /// @param entries the contents of a jar, by entry name
     static void addStackMaps(Map<String, byte[]> entries) {
         var resolver =
                 ClassHierarchyResolver.ofResourceParsing(

@@ -23,13 +23,14 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import java.util.zip.ZipOutputStream;
 
-/// Prepares what goes into the one-file program. Run from its source by pack.sh.
+/// A build tool that prepares the jars and AOT caches for the single-file `weir` binary. `pack.sh`
+/// runs it from source.
 ///
-/// - `merge DIRECTORY TARGET NATIVE`: puts the directory's jars into the jar TARGET, and their
-///   native libraries as files into the directory NATIVE, but for those of other platforms.
-/// - `settle CACHE..`: takes times out of AOT caches: those of the build machine's clock, so that
-///   two builds make the same bytes, and those of the jars, so that a copy with other times is as
-///   good.
+/// - `merge DIRECTORY TARGET NATIVE` merges the jars in DIRECTORY into the jar TARGET and extracts
+///   their native libraries into the directory NATIVE. Libraries for other platforms are dropped.
+/// - `settle CACHE..` clears timestamps in AOT caches: readings of the build machine's clock, so
+///   that builds are reproducible, and the jars' modification times, so that the cache stays valid
+///   for a copy with different times.
 final class Payload {
 
     private static final LocalDateTime ENTRY_TIME = LocalDateTime.of(2026, 1, 1, 0, 0);
@@ -48,18 +49,18 @@ final class Payload {
         }
     }
 
-    // ---- jars
+    // ---- Merging jars
 
     private static final String SERVICES = "META-INF/services/";
     private static final String VERSIONS = "META-INF/versions/";
 
-    /// Names that libraries share, each with a text of its own.
+    /// The prefixes of file names that many libraries use, each with different contents.
     private static final List<String> LEGAL_FILE_PREFIXES =
             List.of("LICENSE", "NOTICE", "DEPENDENCIES", "COPYING");
 
-    /// Puts all libraries into one jar. The JVM keeps a table of the jars that it has open, by
-    /// their inodes: with sixty of them its shape depends on the build machine's file system, and
-    /// from there on a cache does too.
+    /// Merges all libraries into one jar. The JVM keeps a table of open jars keyed by inode. With
+    /// sixty jars, its layout would depend on the build machine's file system, and so would the AOT
+    /// cache.
     private static void merge(Path libraries, Path target, Path natives) throws IOException {
         List<Path> jars;
         try (var files = Files.list(libraries)) {
@@ -81,8 +82,8 @@ final class Payload {
         }
     }
 
-    /// In a jar they would be copied into the temporary directory at each start, and that may be a
-    /// file system from which nothing can be run.
+    /// Moves native libraries out of the jar. They would otherwise be extracted at every start into
+    /// the temporary directory, which may be mounted `noexec`.
     private static void moveNatives(Map<String, byte[]> merged, Path natives) throws IOException {
         Files.createDirectories(natives);
         for (var entries = merged.entrySet().iterator(); entries.hasNext(); ) {
@@ -109,11 +110,13 @@ final class Payload {
             both.writeBytes(bytes);
             merged.put(name, both.toByteArray());
         } else if (name.endsWith(".class") && !name.startsWith("org/jspecify/")) {
-            throw new IllegalStateException(name + " is in " + jar + " and in another library");
+            throw new IllegalStateException(
+                    "duplicate class " + name + ": it is in " + jar + " and in another library");
         }
     }
 
-    /// What this program needs of a jar, as the JVM of this version would see it.
+    /// Returns the entries to keep from a jar, resolving multi-release entries for the running JVM
+    /// version.
     private static Map<String, byte[]> entriesOf(Path file) throws IOException {
         var entries = new TreeMap<String, byte[]>();
         try (var jar = new JarFile(file.toFile(), false, ZipFile.OPEN_READ, Runtime.version())) {
@@ -146,8 +149,8 @@ final class Payload {
                 : name;
     }
 
-    /// Native libraries name their platform in many ways; what is kept is Linux with glibc on
-    /// x86-64.
+    /// Returns whether `name` is a native library for a platform other than Linux with glibc on
+    /// x86-64. Libraries encode the platform in their paths in many ways.
     private static boolean isForeignLibrary(String name) {
         var path = name.toLowerCase(Locale.ROOT);
         if (path.endsWith(".dll") || path.endsWith(".dylib") || path.endsWith(".jnilib")) {
@@ -165,10 +168,10 @@ final class Payload {
                         .anyMatch(path::contains);
     }
 
-    // ---- caches
+    // ---- Clearing timestamps in AOT caches
 
-    /// Offsets in an archive's header and in each entry of its table of regions, as JDK 25 has
-    /// them. An archive that does not have them is left as it is.
+    /// Byte offsets in the archive header and in each entry of its region table, as of JDK 25. An
+    /// archive with a different layout is left unchanged.
     private static final int HEADER_CRC = 4;
 
     private static final int HEADER_SIZE = 12;
@@ -177,8 +180,8 @@ final class Payload {
     private static final int REGION_OFFSET = 0x18;
     private static final int REGION_USED = 0x28;
 
-    /// A soft reference begins with its object header and holds, this far behind, the time at which
-    /// it was last used: milliseconds of the machine's monotonic clock.
+    /// The byte offset, from the object header, of a soft reference's last-use timestamp, which is
+    /// in milliseconds of the machine's monotonic clock.
     private static final int TIME_IN_REFERENCE = 24;
 
     private static final List<String> JARS =
@@ -186,15 +189,15 @@ final class Payload {
 
     private static final long RECENT_MS = 10 * 60 * 1000;
 
-    /// With compact object headers a header's upper bits say where the class is, in units of 1 KiB
-    /// from an address that is a multiple of 4 GiB.
+    /// With compact object headers, the bits from this one upwards hold the class pointer, in units
+    /// of 1 KiB from a base address that is a multiple of 4 GiB.
     private static final int CLASS_IN_HEADER = 42;
 
     private static final int CLASS_ALIGNMENT = 10;
     private static final int MIRROR_BYTES = 160;
 
-    /// What an archive says of each of its jars: when it was modified, in seconds, and behind that
-    /// its size; this far before it, whether the JVM compares the time.
+    /// The archive records each jar's modification time in seconds, followed by its size. This is
+    /// the offset, relative to that time, of the flag that makes the JVM check it.
     private static final int CHECKS_TIME_OF_JAR = -16;
 
     private static final int SIZE_OF_JAR = 8;
@@ -202,8 +205,9 @@ final class Payload {
     /// A part of the archive that has its own checksum.
     private record Region(int crcAt, int from, int length, boolean holdsObjects) {}
 
-    /// The only bytes that differ between two archives made of the same classes are the times in
-    /// the soft references among their objects. They become zero, and the checksums follow.
+    /// Zeroes the timestamps of soft references and jars in an archive, and updates its checksums.
+    /// The soft references' timestamps are the only bytes that differ between two archives built
+    /// from the same classes.
     private static void clearTimestamps(Path file) throws IOException {
         var archive = ByteBuffer.wrap(Files.readAllBytes(file)).order(ByteOrder.LITTLE_ENDIAN);
         var headerSize = archive.getInt(HEADER_SIZE);
@@ -218,9 +222,9 @@ final class Payload {
             System.err.println(
                     "warning: this JDK writes "
                             + file.getFileName()
-                            + " in a form that is not"
-                            + " known: another build will not give the same bytes, and a copy of"
-                            + " the unpacked program with other file times starts slowly");
+                            + " in an unknown format, so its timestamps were not cleared: the build"
+                            + " is not reproducible, and a copy of the unpacked binary with"
+                            + " different file times will start slowly");
             return;
         }
         times.forEach(position -> archive.putLong(position, 0));
@@ -239,8 +243,9 @@ final class Payload {
         return crc(archive, HEADER_CHECKED, headerSize - HEADER_CHECKED);
     }
 
-    /// The times of the jars that the archive was made from; empty unless all are found. The JVM
-    /// refuses the archive when a jar has another time. The size, which it compares too, stays.
+    /// Returns the positions of the jars' modification times, or an empty list unless all are
+    /// found. The JVM rejects the archive if a jar's time differs. The size, which it also checks,
+    /// is kept.
     private static List<Integer> jarTimePositions(
             ByteBuffer archive, List<Region> regions, Path image) throws IOException {
         var found = new ArrayList<Integer>();
@@ -261,7 +266,8 @@ final class Payload {
         return found;
     }
 
-    /// The archive's regions. The table's entries are found by what they say: a right checksum.
+    /// Returns the archive's regions. Entries of the region table are recognized by their valid
+    /// checksum.
     private static List<Region> regions(ByteBuffer archive, int headerSize) {
         var found = new ArrayList<Region>();
         for (var at = Long.BYTES; at + REGION_USED + Long.BYTES <= headerSize; at += Long.BYTES) {
@@ -280,14 +286,15 @@ final class Payload {
         return found;
     }
 
-    /// Where soft references hold a time of the last minutes, and the one place where their class
-    /// holds the time of the last collection; empty when that is not clear.
+    /// Returns the positions of recent soft reference timestamps and of the static field that holds
+    /// the time of the last garbage collection. Returns an empty list if they cannot be identified
+    /// unambiguously.
     private static List<Integer> referenceTimePositions(ByteBuffer archive, List<Region> regions) {
         var now = System.nanoTime() / 1_000_000;
         var candidates = longsBetween(archive, regions, now - RECENT_MS, now);
         var byHeader = new HashMap<Long, List<Integer>>();
         for (var at : candidates) {
-            // An object that nobody locked or hashed, whose links are null.
+            // Match objects that are neither locked nor hashed and whose link fields are null.
             if (archive.getInt(at - TIME_IN_REFERENCE) == 1
                     && archive.getLong(at - Long.BYTES) == 0) {
                 byHeader.computeIfAbsent(
@@ -295,8 +302,8 @@ final class Payload {
                         .add(at);
             }
         }
-        // The header names the class, and all of a class are soft references or none is: hashes of
-        // strings look like times too, now and then.
+        // String hashes occasionally look like timestamps. The header identifies the class, so keep
+        // only classes for which most instances matched.
         byHeader.entrySet()
                 .removeIf(
                         entry ->
@@ -313,8 +320,8 @@ final class Payload {
         if (largest.isEmpty()) {
             return List.of();
         }
-        // Most are of the class itself; what is older than all of these, or later than the last
-        // collection, only looks like a time.
+        // The largest group is SoftReference itself. Values older than all of its timestamps, or
+        // newer than the last collection, are false matches.
         var first = largest.get().getValue().stream().mapToLong(archive::getLong).min().getAsLong();
         var softReference = (largest.get().getKey() >>> CLASS_IN_HEADER) << CLASS_ALIGNMENT;
         var timePositions = longsBetween(archive, regions, first, now);
@@ -334,7 +341,8 @@ final class Payload {
         return timePositions;
     }
 
-    /// Whether a class is named shortly before: its statics follow its address.
+    /// Returns whether `at` is inside the `Class` object of `type`, in which the static fields
+    /// follow the class pointer.
     private static boolean isInMirror(ByteBuffer archive, int at, long type) {
         for (var before = at - Long.BYTES; before >= at - MIRROR_BYTES; before -= Long.BYTES) {
             if ((archive.getLong(before) & 0xffffffffL) == type) {

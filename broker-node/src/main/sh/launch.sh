@@ -1,6 +1,6 @@
 #!/bin/sh
-# weir ARG...   starts the program that lies beside this file, on the Java runtime that does too.
-# The JVM's options are in the .jvm files beside it; here is only what depends on the command.
+# weir ARG...   starts Weir from this directory, on the bundled Java runtime.
+# The fixed JVM options are in the .jvm files. This script adds the options that depend on the command.
 home=${0%/*}
 kind=cli
 case ${1-} in
@@ -10,8 +10,8 @@ case ${1-} in
         jvm=
         ;;
     bench | quickstart)
-        # They call the same few methods a million times within seconds: compiled earlier, a run of
-        # 1.5 GB takes less CPU.
+        # These commands call a few methods millions of times within seconds. Compiling them earlier reduces the CPU
+        # time of a 1.5 GB run.
         heap=512m
         jvm="-XX:CompileThresholdScaling=0.4"
         ;;
@@ -20,7 +20,7 @@ case ${1-} in
         jvm=
         ;;
     *)
-        # They send and get little: to make pools of buffers for it is 15 ms of 'weir topic list'.
+        # These commands transfer little data. Creating buffer pools would add 15 ms to 'weir topic list'.
         heap=128m
         jvm="-Dio.netty.allocator.type=unpooled -Dio.grpc.netty.useCustomAllocator=false"
         ;;
@@ -28,12 +28,12 @@ esac
 heap=${WEIR_HEAP:-$heap}
 case $heap in
     *[!0-9kKmMgGtT]*)
-        echo "error: WEIR_HEAP='$heap' is no size of a heap: write it as 512m or 2g" >&2
+        echo "error: WEIR_HEAP='$heap' is not a valid heap size; use a value such as 512m or 2g" >&2
         exit 2
         ;;
 esac
-# Sizes in WEIR_JVM_OPTS are the only ones: a JVM does not start with an -Xmx below our -Xms, and a share
-# of the memory would do nothing beside our -Xmx.
+# If WEIR_JVM_OPTS sets a heap size, set none here: the JVM does not start with an -Xmx below our -Xms, and our -Xmx
+# would override a RAM percentage.
 case ${WEIR_JVM_OPTS-} in
     *-Xm[sx]* | *HeapSize=* | *RAMPercentage=*) ;;
     *)
@@ -41,14 +41,14 @@ case ${WEIR_JVM_OPTS-} in
         jvm="-Xmx$heap $jvm"
         ;;
 esac
-# What is closed would be the first file that the JVM opens, read or written in its place. Open the wrong
-# way round, it says "Bad file descriptor", as every program does.
+# The JVM would reuse a closed standard descriptor for the first file that it opens. Open stdin and stdout in the
+# opposite direction instead, so that using them still fails with "Bad file descriptor".
 { true 9<&0; } 2>/dev/null || exec 0>/dev/null
 { true 9<&1; } 2>/dev/null || exec 1</dev/null
 { true 9<&2; } 2>/dev/null || exec 2>/dev/null
-# The JVM reads arguments and names of files as the locale says, and cron, ssh and most containers have
-# none that knows more than ASCII. Here they are UTF-8, and numbers and messages the same everywhere.
-# Systems from before 2019 may lack C.UTF-8, and have this one.
+# The JVM decodes arguments and file names according to the locale, which is ASCII under cron, ssh and most containers.
+# Force UTF-8, which also makes numbers and messages the same everywhere. Systems from before 2019 may lack C.UTF-8 and
+# use en_US.UTF-8 instead.
 if [ -e /usr/lib/locale/C.utf8 ] || [ -e /usr/lib/locale/C.UTF-8 ]; then
     export LC_ALL=C.UTF-8
 else
@@ -57,11 +57,11 @@ else
         *) export LC_ALL=en_US.UTF-8 ;;
     esac
 fi
-# The JVM looks for the cache's jars where they were when it was made: if they are not there, once more
-# for every class (JDK-8376576), 40 ms of a command. By this name they are there in every process.
+# The JVM expects the jars at the path that the AOT cache recorded. If they are missing, it checks again for every class
+# (JDK-8376576), which costs 40 ms per command. /proc/self/fd/9 provides the same path in every process.
 exec 9<"$home"
-# Native libraries lie there as files. What is not found is copied into the temporary directory first,
-# from where nothing can be run on many a host.
+# Load native libraries from the unpacked files. Otherwise they are extracted to the temporary directory, which many
+# hosts mount noexec.
 native="-Djava.library.path=/proc/self/fd/9/native -Dorg.xerial.snappy.use.systemlib=true"
 exec "$home/runtime/bin/java" "@$home/every.jvm" "@$home/$kind.jvm" \
     -XX:SharedArchiveFile="$home/$kind.aot" -Dweir.launcher="$0" \

@@ -1,8 +1,8 @@
 #!/bin/sh
-# pack.sh JAVA_HOME MODULE   makes MODULE/target/weir, one file that needs no Java, from target/weir.jar and target/lib.
+# pack.sh JAVA_HOME MODULE   builds the self-contained binary MODULE/target/weir from target/weir.jar and target/lib.
 #
-# The same inputs give the same bytes: fixed times, owners and order, and caches made from class
-# lists that are kept in the sources (train.sh renews them), not from a run during the build.
+# The output is reproducible: timestamps, owners and file order are fixed, and the AOT caches are built from checked-in
+# class lists (train.sh regenerates them) instead of a training run during the build.
 set -eu
 LC_ALL=C
 export LC_ALL
@@ -11,14 +11,14 @@ java_home=$1
 module=$2
 target=$module/target
 options=$module/src/main/resources/dev/weir/cli
-then='2026-01-01T00:00:00Z'
+timestamp='2026-01-01T00:00:00Z'
 modules=java.base,java.logging,java.management,java.naming,java.xml,java.security.jgss
 modules=$modules,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.net,jdk.unsupported
 
 cd "$target"
 sbom=weir.sbom.json
 if [ ! -e $sbom ]; then
-    echo "warning: no SBOM in target/weir: the plugin that writes it wants Maven online" >&2
+    echo "warning: no SBOM in target/weir: the plugin that generates it does not run when Maven is offline" >&2
     sbom=
 fi
 inputs=$( (
@@ -51,22 +51,22 @@ chmod 755 "$image/weir"
 cp weir.jar "$image/lib/weir.jar"
 payload merge lib "$image/lib/libraries.jar" "$image/native"
 
-# One jar that names the others, for a class path that is the same wherever they lie.
+# A manifest-only jar keeps the class path independent of the installation directory.
 {
     echo 'Main-Class: dev.weir.cli.Weir'
     echo 'Class-Path: lib/weir.jar lib/libraries.jar'
 } >manifest
-"$java_home/bin/jar" --create --file "$image/app.jar" --manifest manifest --date="$then"
-find "$image" -exec touch -h -d "$then" {} +
+"$java_home/bin/jar" --create --file "$image/app.jar" --manifest manifest --date="$timestamp"
+find "$image" -exec touch -h -d "$timestamp" {} +
 
 "$java_home/bin/java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 "$module/src/build/java/AotClassList.java" \
     "$image" "$module/src/main/aot" cli server
 
-# dump KIND   makes KIND.aot, for a JVM with the options of KIND. So that another build makes the same:
-# - by the name that launch.sh gives the image: the build's directory is not in the cache;
-# - interpreted: compilers make classes of arrays when they come to them;
-# - without a collection before the last one: what weak references lose, and so the order in tables that
-#   are filled again, would depend on its moment. Of the heap 170 MB are touched.
+# dump KIND   creates KIND.aot for a JVM with the options in KIND.jvm. To keep the cache reproducible, the JVM:
+# - uses the same class path as launch.sh, so that the build directory is not recorded;
+# - runs interpreted, because the JIT compilers create array classes at unpredictable times;
+# - has a heap that avoids all but the final garbage collection, whose timing would determine which weak references are
+#   cleared, and thus the order of rebuilt tables. Only 170 MB of the heap are touched.
 dump() {
     image/runtime/bin/java @image/every.jvm "@image/$1.jvm" -Xint -Xms1500m -Xmx1500m -Xmn1100m \
         -Xlog:all=warning:stderr -Xshare:dump -XX:+AOTClassLinking \
@@ -78,18 +78,18 @@ dump server || { tail -n 20 server.aot.log >&2; exit 1; }
 wait $! || { tail -n 20 cli.aot.log >&2; exit 1; }
 payload settle "$image/cli.aot" "$image/server.aot"
 chmod 644 "$image"/*.aot
-find "$image" -exec touch -h -d "$then" {} +
+find "$image" -exec touch -h -d "$timestamp" {} +
 
 tar --sort=name --format=gnu --owner=0 --group=0 --numeric-owner --mode=u=rwX,go=rX \
     -C "$image" -cf payload.tar .
 content=$(sha256sum payload.tar | cut -c 1-16)
-# Two halves at once; gzip reads one behind the other as one.
+# Compress the two halves in parallel. gzip reads concatenated streams as one.
 half=$(($(wc -c <payload.tar) / 2))
 head -c "$half" payload.tar | gzip -6 -n >payload.1 &
 tail -c "+$((half + 1))" payload.tar | gzip -6 -n >payload.2
 wait $!
 
-# first_byte has always ten digits, so that the script's length does not depend on it.
+# first_byte always has ten digits, so that the length of the script does not depend on its value.
 files=$(cd "$image" && find . -type f | cut -c 3- | sort)
 sizes=$(cd "$image" && stat -c %s $files)
 header() {
@@ -102,11 +102,11 @@ rm -f payload.tar payload.1 payload.2
 chmod 755 weir.new
 mv weir.new weir
 
-# ./weir runs from here. Not the last but one either may go: a node may be running from it.
+# ./weir runs from this directory. Keep the previous build too, because a node may still be running from it.
 mkdir -p unpacked
 rm -rf "unpacked/$content"
 mv "$image" "unpacked/$content"
-# The times inside are all the same; this one says which directory is the newest.
+# All files have the same timestamp, so the directory's timestamp identifies the newest build.
 touch "unpacked/$content"
 ls -td unpacked/* | tail -n +3 | while read -r old; do rm -rf "$old"; done
 echo "$inputs" >packed

@@ -1,6 +1,6 @@
 #!/bin/sh
-# train.sh MODULE   renews MODULE/src/main/aot/*.classes: what a node and what commands load. Run it
-# after './mvnw package' when BinaryIT asks for it; ports 19400 to 19702 must be free.
+# train.sh MODULE   regenerates MODULE/src/main/aot/*.classes, the lists of classes that nodes and CLI commands load.
+# Run it after './mvnw package' when BinaryIT asks for it. Ports 19400 to 19702 must be free.
 set -eu
 LC_ALL=C
 export LC_ALL
@@ -12,7 +12,7 @@ mkfifo "$run/ready"
 dev=
 trap 'if [ -n "$dev" ]; then kill "$dev" && wait "$dev"; fi 2>/dev/null; rm -rf "$run"' EXIT
 
-# Without the old cache: from there a class comes with what it refers to, which is not listed.
+# Disable the existing cache, because it loads a class together with its dependencies, which would then not be listed.
 node="-Xshare:off -XX:DumpLoadedClassList=$run/%p.node"
 command="-Xshare:off -XX:DumpLoadedClassList=$run/%p.command"
 weir() {
@@ -45,16 +45,16 @@ weir bench consume --topic trained --records 20000
 weir bench latency --topic trained --records 500 --record-size 1024 --acks all
 weir topic delete trained
 
-# A death, an election, a start on what is there.
+# Cover a crash, a leader election and a restart with existing data.
 victim=$(echo "$ready" | sed 's/.*{"id":3,"pid":\([0-9]*\),.*/\1/')
 kill -9 "$victim"
 weir topic create second --partitions 3 --replication-factor 2
-WEIR_JVM_OPTS=$node "$module/target/weir" server --config "$run/cluster/node-3/weir.properties" >"$run/again" 2>&1 &
-again=$!
-until grep -q ready "$run/again"; do sleep 0.2; done
+WEIR_JVM_OPTS=$node "$module/target/weir" server --config "$run/cluster/node-3/weir.properties" >"$run/restart.log" 2>&1 &
+restarted=$!
+until grep -q ready "$run/restart.log"; do sleep 0.2; done
 seq 1 2000 | weir produce second
-kill "$again"
-wait "$again" || :
+kill "$restarted"
+wait "$restarted" || :
 kill "$dev"
 wait "$dev" || :
 mv "$run/pid$dev.node" "$run/dev.command"

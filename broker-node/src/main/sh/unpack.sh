@@ -1,13 +1,13 @@
 #!/bin/sh
-# Weir: this script, and behind it the program and its Java runtime, compressed. They are unpacked
-# once, into a directory named by their content, and run from there. Where that is:
+# The Weir binary: this script, followed by a compressed archive of Weir and its Java runtime. The archive is unpacked
+# once, into a directory named after its content hash, and run from there. The first of these locations applies:
 # - WEIR_CACHE_DIR, if it is set;
-# - /usr/local/lib/weir, if root has made that directory: what he unpacks there all users run;
-# - the user's cache.
+# - /usr/local/lib/weir, if root has created it, which all users then share;
+# - the user's cache directory.
 set -eu
 content=@CONTENT@
 first_byte=@FIRST_BYTE@
-# The regular files inside, and their sizes in bytes, one a line.
+# The regular files in the archive, and their sizes in bytes, one per line.
 files='@FILES@'
 sizes='@SIZES@'
 self=$0
@@ -22,18 +22,18 @@ fail() {
     exit 1
 }
 
-# Whoever may write what is run here may run what he likes as this user.
-is_ours() {
+# Checks that this user owns the directory, because anyone who can write to it could run code as this user.
+is_owned() {
     [ -d "$1" ] && [ ! -L "$1" ] && [ -O "$1" ]
 }
 
-# Others may read it, but only its owner writes: where this user may write and it is not his, so may others.
+# Checks that only the owner can write to the directory. If this user can write to it without owning it, so can others.
 is_shared() {
     [ -d "$1" ] && { [ -O "$1" ] || [ ! -w "$1" ]; }
 }
 
-# A system user's home is often the directory of its data, and 'weir format' wants that empty.
-is_for_data() {
+# A system user's home is often its data directory, which 'weir format' requires to be empty.
+is_data_directory() {
     if [ -e "$1/meta.properties" ]; then return 0; fi
     if [ ! -d "$1" ]; then return 1; fi
     for entry in "$1"/* "$1"/.[!.]*; do
@@ -44,12 +44,12 @@ is_for_data() {
     done
 }
 
-# Cleaners of caches delete single files, and an interrupted copy truncates them.
+# Cache cleaners delete individual files, and an interrupted copy truncates them.
 is_complete() {
     [ "$(cd "$1/$content" 2>/dev/null && stat -L -c %s $files 2>/dev/null)" = "$sizes" ]
 }
 
-# Not executable: the file system is noexec.
+# The java binary is not executable if the file system is mounted noexec.
 is_unpacked() {
     [ -x "$1/$content/runtime/bin/java" ] && is_complete "$1"
 }
@@ -72,9 +72,9 @@ payload() {
     tail -c "+$first_byte" "$self"
 }
 
-# unpack DIRECTORY   fails where DIRECTORY cannot be written, is full, or does not let programs run.
+# unpack DIRECTORY   fails if DIRECTORY is not writable, is full, or is mounted noexec.
 unpack() {
-    # It is there already: either another start was faster, or no program may run there.
+    # Already unpacked: either a concurrent start finished first, or the file system is mounted noexec.
     if is_complete "$1"; then
         is_unpacked "$1"
         return
@@ -85,14 +85,14 @@ unpack() {
         tar -xpf - -C "$temporary" 2>/dev/null || : >"$temporary/incomplete"
     if [ ! -e "$temporary/incomplete" ]; then
         chmod 755 "$temporary"
-        # The times inside are those of the build; this one says which directory is the newest.
+        # The files have the build's timestamp, so the directory's timestamp identifies the newest version.
         touch "$temporary"
-        # A power cut must not leave empty files under a name that says complete.
+        # Sync before the rename, so that a power failure cannot leave empty files under the final name.
         sync -f "$temporary" 2>/dev/null || :
-        # Fails when the directory exists: it is damaged, or another start was faster.
+        # The rename fails if the directory exists, because it is incomplete or a concurrent start finished first.
         mv -T "$temporary" "$1/$content" 2>/dev/null || is_complete "$1" || restore "$1" 2>/dev/null || :
     elif ! payload | gzip -t 2>/dev/null; then
-        fail "$self is damaged: copy it again"
+        fail "$self is corrupt; download or copy it again"
     fi
     rm -rf "$temporary"
     temporary=
@@ -108,7 +108,7 @@ start() {
 main() {
     trap clean_up EXIT
     trap 'exit 1' HUP INT TERM
-    why=
+    reason=
     if [ -n "${WEIR_CACHE_DIR-}" ]; then
         cache=$WEIR_CACHE_DIR
     else
@@ -120,25 +120,25 @@ main() {
             cache=$XDG_CACHE_HOME/weir
         elif [ -n "${HOME-}" ]; then
             cache=$HOME/.cache/weir
-            if ! is_unpacked "$cache" && is_for_data "$HOME"; then
-                why="$HOME is a data directory, or empty as one before 'weir format'"
+            if ! is_unpacked "$cache" && is_data_directory "$HOME"; then
+                reason="$HOME is a data directory, or empty and may become one"
             fi
         else
-            why="HOME is not set"
+            reason="HOME is not set"
         fi
     fi
-    if [ -z "$why" ]; then
+    if [ -z "$reason" ]; then
         if is_unpacked "$cache" || unpack "$cache"; then start "$cache" "$@"; fi
-        why="cannot unpack into $cache"
+        reason="cannot unpack into $cache"
     fi
     fallback=${TMPDIR:-/tmp}/weir-$(id -u)
     mkdir -m 700 "$fallback" 2>/dev/null || :
-    is_ours "$fallback" ||
-        fail "$why, and $fallback is not a directory of this user: set WEIR_CACHE_DIR"
+    is_owned "$fallback" ||
+        fail "$reason, and $fallback is not a directory owned by this user; set WEIR_CACHE_DIR"
     if ! is_unpacked "$fallback"; then
         unpack "$fallback" ||
-            fail "$why, and cannot unpack into $fallback either: set WEIR_CACHE_DIR to a directory with 300 MB to write and run programs in"
-        echo "weir: $why, so the program is in $fallback; WEIR_CACHE_DIR chooses another place" >&2
+            fail "$reason, and cannot unpack into $fallback either; set WEIR_CACHE_DIR to a writable directory that has 300 MB free and is not mounted noexec"
+        echo "weir: $reason, so Weir was unpacked into $fallback; set WEIR_CACHE_DIR to choose another directory" >&2
     fi
     start "$fallback" "$@"
 }

@@ -70,22 +70,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
-/// One node of a cluster, running.
+/// A running Weir node. Creates all of its components, starts them in order, and shuts them down in
+/// order.
 ///
 /// ```
-/// start:  configuration → data directory → quorum → listeners (clients are refused)
+/// start:  configuration → data directory → quorum → listeners (clients are rejected)
 ///         → registration → partitions open → heartbeat (unfenced) → ready
-/// stop:   not ready → no new calls → leaders moved → acknowledgements drained
-///         → partitions synced, clean marker → leadership of the quorum handed over
-///         → heartbeat ends → quorum closed
+/// stop:   not ready → no new calls → leaderships transferred → acknowledgements drained
+///         → partitions synced, clean shutdown marker → quorum leadership transferred
+///         → heartbeats stop → quorum closed
 /// ```
 ///
-/// **Threading:** [#start] and [#close] by any one thread each; both block.
+/// [#start] and [#close] both block, and each may be called from any thread.
 public final class BrokerNode implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(BrokerNode.class);
 
-    /// Beyond the time that leaders may take to move, for the answer.
+    /// The time allowed for the controller's response, in addition to the timeout for leadership
+    /// transfers.
     private static final long CONTROLLED_SHUTDOWN_GRACE_MS = 1_000;
 
     private final BrokerConfig config;
@@ -111,30 +113,31 @@ public final class BrokerNode implements AutoCloseable {
         this.budgets = ServiceWiring.Budgets.of(MemoryLimits.of(config));
     }
 
-    /// Starts a node whose process ends when its metadata fails.
+    /// Starts a node and waits until it is ready. A fatal error, such as a metadata failure, halts
+    /// the process.
     ///
-    /// @throws BrokerStartException one line, cause and cure
+    /// @throws BrokerStartException if the node cannot start
     public static BrokerNode start(BrokerConfig config) {
         return start(config, BrokerNode::haltProcess);
     }
 
     /// Starts a node and waits until it is ready.
     ///
-    /// @param halt called when the node must not go on
-    /// @throws BrokerStartException one line, cause and cure
+    /// @param halt called on a fatal error after which the node must not continue
+    /// @throws BrokerStartException if the node cannot start
     public static BrokerNode start(BrokerConfig config, HaltCallback halt) {
         return start(config, halt, DataDirectory::open);
     }
 
-    /// Starts a node that becomes ready by itself, see [#awaitReady]. It may be closed before.
+    /// Starts a node without waiting for it to become ready; see [#awaitReady]. The node may be
+    /// closed before then.
     ///
-    /// @throws BrokerStartException one line, cause and cure
+    /// @throws BrokerStartException if the node cannot start
     public static BrokerNode launch(BrokerConfig config) {
         return launch(config, BrokerNode::haltProcess, DataDirectory::open);
     }
 
-    /// Starts a node on a directory that is opened in another way, so that a test can put another
-    /// disk there.
+    /// Starts a node with a custom directory opener, so that tests can substitute the disk.
     static BrokerNode start(BrokerConfig config, HaltCallback halt, DirectoryOpener opener) {
         var node = launch(config, halt, opener);
         node.awaitReady();
@@ -159,7 +162,7 @@ public final class BrokerNode implements AutoCloseable {
         }
     }
 
-    /// The port that clients connect to.
+    /// Returns the port of the client listener.
     public int port() {
         return required(server).port();
     }
@@ -169,17 +172,18 @@ public final class BrokerNode implements AutoCloseable {
         return required(eventLoops);
     }
 
-    /// All meters in Prometheus' text format.
+    /// Returns all metrics in the Prometheus text format.
     public String scrapeMetrics() {
         return metrics.scrape();
     }
 
-    /// The registry of this node's problems, which appear in the cluster's health.
+    /// Returns the registry of this node's problems, which are reported in the cluster's health.
     public NodeProblems problems() {
         return problems;
     }
 
-    /// Stops in order; returns when everything is synced and closed. A second call does nothing.
+    /// Performs a controlled shutdown, and returns when everything is synced and closed. Later
+    /// calls have no effect.
     @Override
     public synchronized void close() {
         synchronized (state) {
@@ -217,7 +221,7 @@ public final class BrokerNode implements AutoCloseable {
         var metadata = startMetadata(loops);
         var source = metadata.source();
         var pauses = PauseDetector.instance();
-        // Appends are written by both: on a disk that hangs they stand still first.
+        // Both thread pools write appends, so they are the first to stall on a hung disk.
         var stallMonitor =
                 new StallMonitor(
                         loops.workerLoops(),
@@ -276,15 +280,16 @@ public final class BrokerNode implements AutoCloseable {
         shutdown.add(Component.LISTENER, server::close);
     }
 
-    /// The subscription ends with the metadata.
+    /// Logs a warning if the data directory turns out to be an older copy. The subscription ends
+    /// when the metadata source is closed.
     private void warnIfOlderCopy(DataDirectories data, NodeMetadata metadata) {
         Runnable warn =
                 () -> {
                     if (!metadata.hasLoggedOlderCopy()) {
                         LOG.warn(
-                                "{} is an older copy: the cluster knows a later start of this node."
-                                        + " Its replicas leave the ISR and catch up wherever"
-                                        + " another replica is in sync",
+                                "Data directory {} is an older copy: the cluster has recorded a"
+                                    + " later start of this node. Its replicas will leave the ISR"
+                                    + " and catch up wherever another replica is in sync",
                                 config.dataDir());
                     }
                 };
@@ -305,7 +310,7 @@ public final class BrokerNode implements AutoCloseable {
         return metadata;
     }
 
-    /// What other nodes may call.
+    /// Returns the gRPC services of the internal listener.
     private static List<ServerServiceDefinition> internalServices(
             NodeMetadata metadata, ServiceWiring clientServices, ReplicationTransport replication) {
         var internal = new ArrayList<>(clientServices.forwardedServices());
@@ -349,7 +354,8 @@ public final class BrokerNode implements AutoCloseable {
         return transport;
     }
 
-    /// Bytes of clients' records that other nodes are still to be sent.
+    /// Charges the produce budget for records held for replication, or releases them if `bytes` is
+    /// negative.
     private void onReplicationBytesHeld(long bytes) {
         if (bytes > 0) {
             budgets.clients().produce().charge(bytes);
@@ -423,7 +429,8 @@ public final class BrokerNode implements AutoCloseable {
         };
     }
 
-    /// Begins to become a live broker of the cluster: registered, its partitions open, unfenced.
+    /// Starts joining the cluster: the broker registers, opens its partitions, and is then
+    /// unfenced.
     private BrokerLifecycleManager join(
             DataDirectories data,
             RetentionMonitor retention,
@@ -513,10 +520,11 @@ public final class BrokerNode implements AutoCloseable {
                 .log("ready");
     }
 
-    /// Waits until the cluster counts on this node, for as long as that takes: a first node may
-    /// wait for minutes until a majority of the voters runs. Its log says what it waits for.
+    /// Waits, without a timeout, until this node is registered and unfenced. The first node of a
+    /// cluster may wait for minutes until a majority of the voters is running. The node logs what
+    /// it is waiting for.
     ///
-    /// @throws BrokerStartException it never will; the node is closed
+    /// @throws BrokerStartException if the node can never become ready; it is then closed
     public void awaitReady() {
         try {
             required(membership).live().join();
@@ -539,7 +547,8 @@ public final class BrokerNode implements AutoCloseable {
         return hasStartFailed;
     }
 
-    /// Other nodes take over what this one leads, while its streams are still up.
+    /// Asks the controller to move this node's leaderships to other nodes while its streams are
+    /// still open.
     private void transferLeaderships() {
         long waitMs = config.get(BrokerConfigKey.SHUTDOWN_DRAIN_MS);
         long startNs = System.nanoTime();
@@ -565,7 +574,7 @@ public final class BrokerNode implements AutoCloseable {
         try {
             shutdown.closeAll();
         } catch (RuntimeException e) {
-            LOG.warn("a part did not close after the failed start", e);
+            LOG.warn("Failed to close a component after startup failed", e);
         }
     }
 

@@ -3,13 +3,16 @@ package dev.weir.broker;
 
 import org.jspecify.annotations.Nullable;
 
-/// The node cannot start. The message is one line for an operator: the cause, and the cure.
+/// Thrown when a node cannot start. The message is a single line for the operator that states the
+/// cause and the remedy.
 public final class BrokerStartException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
-    /// @param message one line, cause and cure
-    /// @param cause what was met, for the log; null if the message says it all
+    /// Creates the exception.
+    ///
+    /// @param message one line with the cause and the remedy
+    /// @param cause the underlying failure, for the log; may be null
     public BrokerStartException(String message, @Nullable Throwable cause) {
         super(message, cause);
     }

@@ -25,10 +25,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/// Exports the result of the health evaluation, and this node's free disk space, as gauges.
+/// Exports the cluster's health and this node's free disk space as Prometheus gauges.
 ///
-/// Only the active controller evaluates, and only when it is scraped. Unknown values are NaN.
-/// Thread-safe.
+/// Only the active controller evaluates health, and only when it is scraped. Unknown values are
+/// NaN. Thread-safe.
 final class ClusterGauges {
 
     /// Half of Prometheus' default scrape timeout.

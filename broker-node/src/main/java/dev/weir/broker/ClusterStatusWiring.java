@@ -25,9 +25,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Wires the survey of the nodes and the health service, and starts their monitors.
+/// Creates the cluster status and health services and starts their background monitors.
 ///
-/// @param incidents the caller subscribes it to the metadata
+/// @param incidents must be subscribed to metadata changes by the caller
 record ClusterStatusWiring(
         ClusterStatusService statusService, HealthService health, IncidentTracker incidents) {
 

@@ -30,13 +30,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// One configuration, in the words of each part. Stateless.
+/// Derives the configuration objects of the individual components (storage, quorum, listeners,
+/// groups) from the node's [BrokerConfig].
 final class ComponentConfigs {
 
     private static final int READER_THREADS = 2;
 
-    /// Unfinished calls of one connection of another node: each of its clients' streams may need
-    /// one here.
+    /// The maximum number of concurrent calls on a connection from another node, which may forward
+    /// one call for each of its clients' streams.
     private static final int MAX_INTERNAL_CALLS = 16_384;
 
     private static final FileDescriptorLimits DESCRIPTORS = FileDescriptorLimits.ofThisProcess();
@@ -44,10 +45,11 @@ final class ComponentConfigs {
     /// The default credit of a produce stream, unless one message may be larger.
     private static final long PRODUCE_CREDIT_BYTES = 4 << 20;
 
-    /// Another node that answers no ping for so long is gone.
+    /// The connection of another node is closed if a ping is unanswered for this long.
     private static final long NODE_PING_TIMEOUT_MS = 1_500;
 
-    /// A client whose connection broke is back in a moment, or its process is gone.
+    /// The time that a group member has to reconnect. A client that is still running reconnects
+    /// almost immediately.
     private static final long GROUP_RECONNECT_MS = 500;
 
     private static final int MAX_GROUP_MEMBERS = 5_000;
@@ -56,8 +58,8 @@ final class ComponentConfigs {
 
     private ComponentConfigs() {}
 
-    /// The configuration with the cluster that the node's directories name, if it names none. What
-    /// they say is compared with it when they are opened.
+    /// Returns `config`, filling in the cluster id from the data directory if none is configured.
+    /// The directories' ids are checked against the configuration when they are opened.
     static BrokerConfig withClusterId(BrokerConfig config) {
         if (config.find(BrokerConfigKey.CLUSTER_ID) != null) {
             return config;
@@ -85,11 +87,13 @@ final class ComponentConfigs {
                         config.get(BrokerConfigKey.LOG_SCRUB_INTERVAL_MS)));
     }
 
-    /// @throws ConfigException the configuration names no voters
+    /// Returns the configuration of the metadata quorum.
+    ///
+    /// @throws ConfigException if `quorum.voters` is empty
     static QuorumConfig quorum(BrokerConfig config, MeterRegistry meters) {
         if (config.quorumVoters().isEmpty()) {
             throw new ConfigException(
-                    "quorum.voters is missing: list every voter, each as 'weir format' printed it");
+                    "quorum.voters is missing: list every voter as printed by 'weir format'");
         }
         var address = config.quorumListenAddress();
         return new QuorumConfig(
@@ -107,7 +111,7 @@ final class ComponentConfigs {
         for (var voter : config.quorumVoters()) {
             var directoryId = voter.directoryId();
             if (directoryId == null) {
-                // The sole voter, which is this node.
+                // Only a sole voter, which is this node, may omit its directory id.
                 var identity = MetadataQuorum.identityOf(config.metadataDir());
                 if (identity.isEmpty()) {
                     return List.of();

@@ -25,7 +25,8 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 
-/// A node's console with its own way to the node's services.
+/// The web console that runs inside a node: its HTTP server, and the in-process gRPC server and
+/// client through which it calls the node's services.
 record EmbeddedConsole(
         ConsoleServer server,
         WeirClient client,
@@ -35,12 +36,14 @@ record EmbeddedConsole(
 
     private static final Logger LOG = LoggerFactory.getLogger(EmbeddedConsole.class);
 
-    /// Where the console is if the configuration does not say.
+    /// The address used if `console.address` is not set.
     private static final HostPort DEFAULT_ADDRESS = new HostPort("127.0.0.1", 9404);
 
-    /// @return empty if the configuration wants none, or names no address and the usual one is
-    ///   taken
-    /// @throws BrokerStartException the address that it names cannot be had
+    /// Starts the console.
+    ///
+    /// @return empty if the console is disabled, or if no address is configured and the default one
+    ///   cannot be bound
+    /// @throws BrokerStartException if the configured address cannot be bound
     static Optional<EmbeddedConsole> open(
             BrokerConfig config,
             List<ServerServiceDefinition> services,
@@ -64,7 +67,7 @@ record EmbeddedConsole(
                             address.toSocketAddress(),
                             originValidator(config, address),
                             dependencies);
-            LOG.info("the console is at http://{}", address);
+            LOG.info("The console is available at http://{}", address);
             return Optional.of(new EmbeddedConsole(server, client, channel, inProcessServer));
         } catch (UncheckedIOException e) {
             client.close();
@@ -73,7 +76,10 @@ record EmbeddedConsole(
             if (configured != null) {
                 throw StartupErrors.cannotListen("console.address", address, e);
             }
-            LOG.info("no console: {} is taken; console.address names another one", address);
+            LOG.info(
+                    "The console was not started because its default address {} is in use; set"
+                            + " console.address to use another one",
+                    address);
             return Optional.empty();
         }
     }

@@ -5,26 +5,27 @@ import com.sun.management.UnixOperatingSystemMXBean;
 
 import java.lang.management.ManagementFactory;
 
-/// How a node divides the descriptors that its process may have (`ulimit -n`): an eighth, 512 at
-/// the most, is for the program and the cluster's metadata; half of the rest for the files of logs,
-/// an eighth of it for connections of other nodes, what is left for those of clients.
+/// Divides the process's file descriptor limit (`ulimit -n`) among log files, connections from
+/// other nodes and client connections.
 ///
-/// Files of logs that are not open are opened when they are used, so that their share bounds no
-/// number of partitions.
+/// An eighth of the limit, at most 512, is reserved for the JVM and the cluster metadata. Of the
+/// rest, half is for log files, an eighth for connections from other nodes, and the remainder for
+/// clients. Log files are reopened on demand, so their share does not limit the number of
+/// partitions.
 ///
-/// @param logFiles open at a time
-/// @param nodeConnections at a time
-/// @param clientConnections at a time
+/// @param logFiles the maximum number of open log files
+/// @param nodeConnections the maximum number of connections from other nodes
+/// @param clientConnections the maximum number of client connections
 record FileDescriptorLimits(int logFiles, int nodeConnections, int clientConnections) {
 
     private static final int MAX_RESERVED = 512;
 
-    /// More would save nothing: what is used again within moments is among them.
+    /// A higher limit would not help, because the files in active use already fit.
     private static final int MAX_LOG_FILES = 8_192;
 
     private static final int MAX_NODE_CONNECTIONS = 1_024;
 
-    /// @param limit descriptors of the process
+    /// Divides a limit of `limit` file descriptors.
     static FileDescriptorLimits of(long limit) {
         var available = limit - Math.min(MAX_RESERVED, limit / 8);
         var logFiles = clamp(available / 2, MAX_LOG_FILES);

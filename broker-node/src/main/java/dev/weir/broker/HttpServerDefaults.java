@@ -3,15 +3,18 @@ package dev.weir.broker;
 
 import java.util.Map;
 
-/// How Java's HTTP server behaves, for the metrics and the console. It reads these properties once,
-/// when the first one is made; what the operator has set stays.
+/// Sets default system properties for the JDK's HTTP server, which serves the metrics endpoint and
+/// the console. The JDK reads them once, when the first server is created. Properties set by the
+/// operator are not overridden.
 final class HttpServerDefaults {
 
     private static final Map<String, String> PROPERTIES =
             Map.of(
-                    // Else each answer on a kept connection waits 40 ms for an acknowledgement.
+                    // Otherwise each response on a keep-alive connection waits 40 ms for a delayed
+                    // ACK.
                     "sun.net.httpserver.nodelay", "true",
-                    // Seconds for a request to arrive: who sends half of one does not stay.
+                    // The time limit for receiving a request, in seconds, so that a partial request
+                    // cannot hold a connection.
                     "sun.net.httpserver.maxReqTime", "30",
                     "jdk.httpserver.maxConnections", "1024");
 

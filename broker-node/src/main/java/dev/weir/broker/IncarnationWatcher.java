@@ -13,17 +13,20 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/// Sees in the images which process each node is registered with.
+/// Watches the cluster metadata and invokes a callback when a broker's incarnation id changes,
+/// which happens when it registers, restarts or is removed.
 ///
-/// **Threading:** the apply thread.
+/// Not thread-safe: called only by the thread that applies metadata.
 final class IncarnationWatcher implements ImageListener {
 
     private final Executor executor;
     private final Consumer<Map<Integer, UUID>> onChange;
     private Map<Integer, UUID> lastIncarnations = Map.of();
 
-    /// @param executor runs `onChange`, one call at a time, in order
-    /// @param onChange told the incarnation of every node
+    /// Creates a watcher.
+    ///
+    /// @param executor must run tasks one at a time, in order
+    /// @param onChange receives the incarnation ids of all brokers, by node id
     IncarnationWatcher(Executor executor, Consumer<Map<Integer, UUID>> onChange) {
         this.executor = executor;
         this.onChange = onChange;

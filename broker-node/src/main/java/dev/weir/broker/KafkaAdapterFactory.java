@@ -46,7 +46,8 @@ import org.jspecify.annotations.Nullable;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A handler for each kind of request of Kafka's clients, on the node's rooms.
+/// Creates the Kafka protocol adapter for a listener, with a handler for each supported Kafka API
+/// that calls the node's services.
 final class KafkaAdapterFactory {
 
     private final ServiceWiring.Dependencies dependencies;
@@ -77,9 +78,10 @@ final class KafkaAdapterFactory {
         this.timers = timers;
     }
 
-    /// Serves clients, or other nodes that are their gateways.
+    /// Creates an adapter for the client listener, or for the internal listener, which serves nodes
+    /// that act as Kafka gateways.
     ///
-    /// @param loops where a gateway's connections to other nodes run
+    /// @param loops the event loops for a gateway's connections to other nodes
     KafkaAdapter createAdapter(
             KafkaListenerContext context, OpenStreamRegistry streams, EventLoops loops) {
         var localHandlers = handlers(view(null));
@@ -105,7 +107,9 @@ final class KafkaAdapterFactory {
                 identity.nodeId(), identity.clusterId(), dependencies.metadata()::image, gateway);
     }
 
-    /// @param node the cluster as the clients are to see it
+    /// Creates the handlers for all APIs.
+    ///
+    /// @param node the view of the cluster that is advertised to clients
     private KafkaHandlerRegistry handlers(KafkaClusterView node) {
         var handlers = new KafkaHandlerRegistry();
         registerDataHandlers(handlers, node);

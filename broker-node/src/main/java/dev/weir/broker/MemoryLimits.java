@@ -13,20 +13,20 @@ import dev.weir.replica.core.ReplicationLane;
 
 /// Derives the memory limits of a node from `in.flight.memory.percent`.
 ///
-/// That share of the heap is divided into thirds: requests of clients, requests forwarded by other
-/// nodes, and batches from leaders. A [MemoryBudget] may hold twice its limit when its queue is
-/// full, so each limit is half of its third.
+/// That share of the heap is divided into thirds: client requests, requests forwarded by other
+/// nodes, and batches replicated from leaders. A [MemoryBudget] may hold twice its limit when its
+/// queue is full, so each limit is half of its third.
 ///
-/// Records on their way to consumers are mostly outside the heap. They may take the same share
-/// again: two thirds for clients and one third for other nodes. `Consume` streams decode on the
-/// heap, and may take half of the share. Responses without records have the same limits as records.
+/// Records being sent to consumers are mostly off-heap. They may use the same share again: two
+/// thirds for clients and one third for other nodes. `Consume` streams decode on the heap and may
+/// use half of the share. Responses without records have the same limits as records.
 ///
-/// @param clientBytes the limit for produce requests of clients
+/// @param clientBytes the limit for produce requests from clients
 /// @param forwardedBytes the limit for produce requests that other nodes forward
-/// @param laneBytes the limit for each lane of batches from leaders
+/// @param laneBytes the limit for batches from leaders, per replication lane
 record MemoryLimits(long clientBytes, long forwardedBytes, long laneBytes) {
 
-    /// @param heapBytes the maximum size of the heap
+    /// Derives the limits from `percent` of the maximum heap size `heapBytes`.
     static MemoryLimits of(long heapBytes, int percent) {
         long limit = heapBytes / 100 * percent / 3 / 2;
         return new MemoryLimits(limit, limit, limit / ReplicationLane.values().length);

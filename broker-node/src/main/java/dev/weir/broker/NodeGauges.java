@@ -21,12 +21,13 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
-/// What the parts of a node show in its gauges.
+/// Registers the gauges and counters that export the state of a node's storage, metadata and memory
+/// budgets.
 final class NodeGauges {
 
     private NodeGauges() {}
 
-    /// Where the values are.
+    /// The components from which the gauges read their values.
     record Sources(
             NodeReadiness state,
             DataDirectories data,

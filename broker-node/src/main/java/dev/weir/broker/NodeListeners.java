@@ -21,19 +21,17 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
-/// Opens the ports of a node; a port that cannot be opened is a [BrokerStartException] that names
-/// its key.
+/// Opens a node's network listeners: client, internal, console and metrics. If an address cannot be
+/// bound, throws a [BrokerStartException] that names its configuration key.
 ///
-/// @param config addresses and limits
-/// @param loops serve the connections
-/// @param state says whether calls of clients are taken
-/// @param metrics counts
+/// @param loops the event loops that serve the connections
+/// @param state determines whether client calls are accepted
 record NodeListeners(
         BrokerConfig config, EventLoops loops, NodeReadiness state, NodeMetrics metrics) {
 
-    /// For other nodes; serves from now on.
+    /// Opens the listener for other nodes, which serves immediately.
     ///
-    /// @param wiring serves those that are gateways for Kafka's clients
+    /// @param wiring provides the Kafka adapter for nodes that act as Kafka gateways
     GrpcServer openInternalListener(List<ServerServiceDefinition> services, ServiceWiring wiring) {
         try {
             var internal = start(ComponentConfigs.internalListener(config), services, wiring);
@@ -45,7 +43,7 @@ record NodeListeners(
         }
     }
 
-    /// For clients; refuses them until the node is ready.
+    /// Opens the client listener, which rejects calls until the node is ready.
     GrpcServer openClientListener(ServiceWiring services) {
         try {
             var budget = services.budgets().clients().requests();
@@ -76,13 +74,13 @@ record NodeListeners(
                 isKafkaEnabled ? wiring.createKafkaAdapter(listener, state, loops) : null);
     }
 
-    /// For browsers; empty if there is no console.
+    /// Opens the web console. Returns empty if it is disabled or its default address is in use.
     Optional<EmbeddedConsole> openConsole(ServiceWiring services, MetadataSource metadata) {
         HttpServerDefaults.apply();
         return EmbeddedConsole.open(config, services.services(), metadata, state);
     }
 
-    /// For who scrapes; empty if the configuration names no address.
+    /// Opens the Prometheus endpoint. Returns empty if `metrics.address` is not set.
     ///
     /// @param isStalled whether the node cannot serve requests although it has started
     Optional<MetricsEndpoint> openMetricsEndpoint(BooleanSupplier isStalled) {

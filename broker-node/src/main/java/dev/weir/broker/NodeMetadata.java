@@ -15,29 +15,32 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 
-/// A node's share of the cluster's metadata: a vote in the quorum, or a feed from it.
+/// A node's access to the cluster metadata, either as a voter in the metadata quorum or as an
+/// observer that receives updates from it.
 sealed interface NodeMetadata extends AutoCloseable permits VoterMetadata, ObserverMetadata {
 
-    /// What the node's services stand on.
+    /// Returns the metadata source that the node's services use.
     MetadataSource source();
 
-    /// Connections to the nodes that the image names.
+    /// Returns the connections to the registered nodes.
     NodeChannels channels();
 
-    /// What other nodes may call.
+    /// Returns the gRPC services to register on the internal listener.
     List<ServerServiceDefinition> services();
 
     /// Describes the condition that a starting node waits for, in one line. May block for seconds.
     String describe();
 
-    /// Lets a controller on a node that does not get done with its work make way for another one.
+    /// Gives this node's controller, if it has one, the measurements it needs to resign when the
+    /// node stalls.
     ///
-    /// While this node cannot receive heartbeats, its controller fences no broker for their
-    /// absence.
+    /// While this node cannot receive heartbeats, its controller does not fence brokers for missing
+    /// them.
     ///
-    /// @param stallMs how long the oldest of that work has been waiting; asked by one thread
-    /// @param networkStallMs how long the threads that bring heartbeats have been standing still;
-    ///   asked by another one
+    /// @param stallMs how long the node's oldest pending work has been waiting; called from one
+    ///   thread
+    /// @param networkStallMs how long the threads that receive heartbeats have been stalled; called
+    ///   from another thread
     void monitorStalls(LongSupplier stallMs, LongSupplier networkStallMs);
 
     /// Sets how this node's controller, if it has one, identifies the process at an endpoint.
@@ -74,13 +77,14 @@ sealed interface NodeMetadata extends AutoCloseable permits VoterMetadata, Obser
         return Optional.empty();
     }
 
-    /// Hands over what only this node does for the others, while they still reach it.
+    /// Transfers quorum leadership if this node has it. Called during shutdown, while other nodes
+    /// can still reach this one.
     void transferLeadership();
 
     @Override
     void close();
 
-    /// Where an image says that a node listens for other nodes.
+    /// Returns the internal address with which a node is registered in `image`.
     static Optional<Endpoint> address(ClusterImage image, int nodeId) {
         return image.brokers().broker(nodeId).map(b -> b.registration().internalEndpoint());
     }

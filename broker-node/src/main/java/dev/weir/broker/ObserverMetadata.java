@@ -16,14 +16,15 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
-/// The metadata of a broker outside of the quorum.
+/// The metadata access of a broker that is not a quorum voter. It connects through
+/// `cluster.bootstrap` and follows the quorum's metadata as an observer.
 final class ObserverMetadata implements NodeMetadata {
 
     private final NodeChannels channels;
     private final ObserverMetadataSource source;
     private final String bootstrap;
 
-    /// Begins to be fed.
+    /// Starts fetching metadata in the background.
     ObserverMetadata(BrokerConfig config, EventLoops loops) {
         var addresses =
                 config.get(BrokerConfigKey.CLUSTER_BOOTSTRAP).stream()
@@ -66,7 +67,9 @@ final class ObserverMetadata implements NodeMetadata {
     @Override
     public String describe() {
         if (source.image().offset() == 0) {
-            return "no metadata yet: a node of cluster.bootstrap (" + bootstrap + ") has to run";
+            return "no metadata received yet; at least one node in cluster.bootstrap ("
+                    + bootstrap
+                    + ") must be running";
         }
         var leader = source.leader();
         return leader.isPresent()
@@ -76,7 +79,7 @@ final class ObserverMetadata implements NodeMetadata {
 
     @Override
     public void monitorStalls(LongSupplier stallMs, LongSupplier networkStallMs) {
-        // It controls nothing.
+        // An observer has no controller.
     }
 
     @Override

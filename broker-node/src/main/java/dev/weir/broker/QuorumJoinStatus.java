@@ -18,8 +18,9 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
 
-/// What a starting node waits for before it can register: that somebody leads the quorum, and that
-/// this node belongs to it. Both may need a person, who is told here.
+/// Builds the log messages that tell an operator why a starting voter cannot register yet: the
+/// metadata quorum has no leader, or this node has not been added to it. Either may require manual
+/// action.
 final class QuorumJoinStatus {
 
     private final MetadataQuorum quorum;
@@ -30,7 +31,8 @@ final class QuorumJoinStatus {
         this.config = config;
     }
 
-    /// How it stands now, in one line. May block for seconds, because it contacts the voters.
+    /// Returns the current status in one line. May block for seconds, because it contacts the
+    /// voters.
     String describe() {
         if (!quorum.isVoter()) {
             return quorum.duplicateBlocker().orElseGet(this::describeWaitToBeAdded);
@@ -67,6 +69,8 @@ final class QuorumJoinStatus {
                 .findFirst();
     }
 
+    /// Returns a problem if a voter on another host is addressed through loopback.
+    ///
     /// @param address the quorum address at which this node connects to the voter
     /// @param internal the internal address with which the voter's node has registered
     /// @param localHost the host of this node's internal address
@@ -109,17 +113,18 @@ final class QuorumJoinStatus {
                         config.nodeId(),
                         config.quorumAdvertisedAddress(),
                         quorum.identity().directoryId());
-        return "this node's metadata directory is no voter of the quorum; waiting for: weir cluster"
-                + " add-voter "
+        return "this node's metadata directory is not a voter in the quorum; waiting for: weir"
+                + " cluster add-voter "
                 + self
-                + " --bootstrap HOST:PORT of a node that runs. If another running node has node.id="
+                + " --bootstrap HOST:PORT (the address of a running node). If another running node"
+                + " has node.id="
                 + config.nodeId()
                 + ", give this one an unused id instead";
     }
 
     private String describeWaitForMajority() {
         var voters = quorum.status().voters();
-        return "no leader of the metadata quorum yet; waiting for a majority of its voters: "
+        return "the metadata quorum has no leader yet; waiting for a majority of its voters: "
                 + voters.stream().map(this::describe).collect(Collectors.joining(", "))
                 + describeAddressChange()
                 + describeUnlistedVoters(voters, config.quorumVoters())
@@ -186,8 +191,8 @@ final class QuorumJoinStatus {
                 config.quorumAdvertisedAddress().toString());
     }
 
-    /// Where the others look for this node, if it is no longer there: the majority may be well, and
-    /// only not find it.
+    /// Returns a hint if the quorum has recorded a different address for this node, or an empty
+    /// string. The majority may then be healthy but unable to reach this node.
     static String describeAddressChange(
             List<QuorumStatus.VoterStatus> voters, int nodeId, String address) {
         return voters.stream()
@@ -195,7 +200,7 @@ final class QuorumJoinStatus {
                 .findFirst()
                 .map(
                         voter ->
-                                "; they look for this node at %s, and it is at %s: if it moved, see 'Replace a machine' in docs/operations.md"
+                                "; the other voters expect this node at %s, but its address is %s: if it moved, see 'Replace a machine' in docs/guides/operations.md"
                                         .formatted(voter.address(), address))
                 .orElse("");
     }

@@ -11,9 +11,10 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.function.LongFunction;
 
-/// The images' way to the replicas: shut until the registration counts.
+/// Applies metadata images to this node's replicas, on a dedicated thread. Images are ignored until
+/// the broker has registered and [#start] has been called.
 ///
-/// **Threading:** [#start] once, by any thread; images arrive on a thread of their own.
+/// [#start] must be called once, from any thread.
 final class ReplicaMetadataPublisher implements AutoCloseable {
 
     private final MetadataSource metadata;
@@ -22,8 +23,9 @@ final class ReplicaMetadataPublisher implements AutoCloseable {
     private final ImageSubscription subscription;
     private volatile @Nullable ReplicaAssignmentApplier assigner;
 
-    /// @param assignerFactory makes the follower, given the offset below which images are not
-    ///   followed
+    /// Subscribes to the metadata.
+    ///
+    /// @param assignerFactory creates the applier, given the lowest metadata offset to apply
     ReplicaMetadataPublisher(
             MetadataSource metadata,
             LongFunction<ReplicaAssignmentApplier> assignerFactory,
@@ -43,7 +45,7 @@ final class ReplicaMetadataPublisher implements AutoCloseable {
         subscription = metadata.subscribe(feed);
     }
 
-    /// From now on replicas follow images at least this new.
+    /// Starts applying images whose offset is at least `fromOffset`.
     void start(long fromOffset) {
         assigner = assignerFactory.apply(fromOffset);
         feed.onSnapshot(metadata.image());

@@ -16,18 +16,19 @@ import io.netty.channel.EventLoop;
 
 import java.util.EnumMap;
 
-/// The replication streams of a node, put together from its parts.
+/// Creates a node's [ReplicationTransport] with its memory budgets, and connects it to the local
+/// partitions.
 final class ReplicationTransportFactory {
 
     private ReplicationTransportFactory() {}
 
-    /// What the streams run on.
+    /// The network resources of the replication streams.
     ///
-    /// @param channels the way to other nodes
-    /// @param loop runs what waits for a time
+    /// @param channels opens connections to other nodes
+    /// @param loop runs the transport's timers
     record Network(NodeChannels channels, EventLoop loop) {}
 
-    /// @param links of the partitions; lead to the streams from now on
+    /// Creates the transport and makes `links`, which the partitions already hold, delegate to it.
     static ReplicationTransport start(
             BrokerConfig config,
             DataDirectories data,

@@ -77,16 +77,18 @@ import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
-/// The services of one node, and the threads, timers and budget that they share.
+/// Creates a node's services and their gRPC and Kafka handlers, and owns the thread pools and
+/// timers that they share.
 public final class ServiceWiring implements AutoCloseable {
 
     private static final int ADMIN_THREADS = 2;
     private static final int MAX_ADMIN_QUEUE_SIZE = 4_096;
 
-    /// What readers behind `Consume` may hold, as a part of what requests may.
+    /// The budget of the readers behind `Consume` streams is the produce budget divided by this.
     private static final int CONSUME_BUDGET_DIVISOR = 2;
 
-    /// Above the number of watches: each is in line at most once, as is the news of topics.
+    /// Larger than the maximum number of watches. Each watch is queued at most once, as is the
+    /// partition count notifier.
     private static final int MAX_WATCH_QUEUE_SIZE = 8 * MetadataGrpcHandler.MAX_WATCHES;
 
     private final StreamTimer timers = new StreamTimer();
@@ -103,22 +105,17 @@ public final class ServiceWiring implements AutoCloseable {
     private final KafkaAdapterFactory kafkaFactory;
     private final NodeMetrics metrics;
 
-    /// What the services stand on.
+    /// The node components that the services depend on.
     ///
-    /// @param config of the node
-    /// @param identity of the node
-    /// @param metadata image, past, controller
-    /// @param peers ways to other nodes
-    /// @param partitions the node's replicas
-    /// @param storage the node's files
-    /// @param assignedOffset how far the replicas follow the image
-    /// @param oldestFlushMs age of the oldest flush under way, in milliseconds; 0 if there is none
-    /// @param oldestWorkMs age of the oldest flush or queued task, in milliseconds
-    /// @param problems shown as findings of the cluster's health
-    /// @param producerIds for `InitProducer`
-    /// @param groups coordinated here
-    /// @param authorizer asked by every call
-    /// @param metrics counts
+    /// @param metadata provides the metadata image, its history and access to the controller
+    /// @param peers the connections to other nodes
+    /// @param partitions the replicas on this node
+    /// @param storage the node's data directories
+    /// @param assignedOffset the metadata offset that has been applied to the replicas
+    /// @param oldestFlushMs the age of the oldest flush in progress, in milliseconds; 0 if there is
+    ///   none
+    /// @param oldestWorkMs the age of the oldest flush or queued task, in milliseconds
+    /// @param problems reported as findings of the cluster's health
     public record Dependencies(
             BrokerConfig config,
             ServerIdentity identity,
@@ -136,12 +133,12 @@ public final class ServiceWiring implements AutoCloseable {
             Authorizer authorizer,
             NodeMetrics metrics) {}
 
-    /// The memory budgets of both listeners. Other nodes have budgets of their own, so that two
+    /// The memory budgets of both listeners. Forwarded requests have their own budgets, so that two
     /// nodes that forward to each other cannot deadlock.
     ///
-    /// @param clients of the client listener
-    /// @param nodes of the internal listener
-    /// @param consume for large batches that `Consume` streams have read ahead, on the heap
+    /// @param clients the budgets of the client listener
+    /// @param nodes the budgets of the internal listener
+    /// @param consume the heap limit for large batches that `Consume` streams have read ahead
     public record Budgets(ListenerMemory clients, ListenerMemory nodes, FetchMemory consume) {
 
         static Budgets of(MemoryLimits limits) {
@@ -157,9 +154,10 @@ public final class ServiceWiring implements AutoCloseable {
         }
     }
 
-    /// @param limits what callers are held to
-    /// @param budgets what all callers together are held to
-    /// @param dependencies what the services stand on
+    /// Creates the services.
+    ///
+    /// @param limits the limits for each request or stream
+    /// @param budgets the memory limits for all requests together
     public ServiceWiring(ApiLimits limits, Budgets budgets, Dependencies dependencies) {
         this.budgets = budgets;
         metrics = dependencies.metrics();
@@ -178,7 +176,7 @@ public final class ServiceWiring implements AutoCloseable {
                         dependencies.partitions(),
                         access);
         var configs = new EffectiveConfigs(dependencies.config());
-        // The partition applies a lower limit of the topic itself, after compression.
+        // The partition enforces a lower topic limit itself, after compression.
         var encoder =
                 new RecordSetEncoder(
                         topic ->
@@ -298,8 +296,8 @@ public final class ServiceWiring implements AutoCloseable {
         nodeClient.start();
         var clusterStatus = ClusterStatusWiring.start(dependencies, access, forwarding, nodeClient);
         incidentSubscription = dependencies.metadata().subscribe(clusterStatus.incidents());
-        var statusCalls = new UnaryCallExecutor("survey", admin, dependencies.metrics());
-        var forwardedStatusCalls = new UnaryCallExecutor("survey", admin, forwardedMeters);
+        var statusCalls = new UnaryCallExecutor("status", admin, dependencies.metrics());
+        var forwardedStatusCalls = new UnaryCallExecutor("status", admin, forwardedMeters);
         var internalMetadataService =
                 new MetadataGrpcHandler(
                                 metadata.withMeters(forwardedMeters),
@@ -394,19 +392,19 @@ public final class ServiceWiring implements AutoCloseable {
                                 .bindService());
     }
 
-    /// To be added to a server.
+    /// Returns the gRPC services of the client listener.
     public List<ServerServiceDefinition> services() {
         return services;
     }
 
-    /// What other nodes call for clients that came to them; to be added to the internal server.
+    /// Returns the gRPC services of the internal listener, which handle requests that other nodes
+    /// forward.
     public List<ServerServiceDefinition> forwardedServices() {
         return forwardedServices;
     }
 
-    /// The same rooms for Kafka's clients.
-    ///
-    /// @param listener at whose port they connect
+    /// Creates the adapter that serves the Kafka protocol on `listener`, backed by the same
+    /// services.
     KafkaAdapter createKafkaAdapter(
             GrpcServer.ListenerConfig listener, NodeReadiness state, EventLoops loops) {
         boolean isInternal = listener.peerType() == GrpcServer.PeerType.NODES;
@@ -424,12 +422,11 @@ public final class ServiceWiring implements AutoCloseable {
                 loops);
     }
 
-    /// Bytes of requests in flight.
     public Budgets budgets() {
         return budgets;
     }
 
-    /// Open streams, to be stopped before the server.
+    /// Returns the open streams, which must be stopped before the server.
     public OpenStreamRegistry streams() {
         return streams;
     }

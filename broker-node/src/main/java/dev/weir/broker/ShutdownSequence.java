@@ -5,14 +5,14 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.EnumMap;
 
-/// What a node has to close, in the order of a stop, whatever the order in which it was opened.
+/// Closes a node's components in a fixed order, regardless of the order in which they were opened.
 ///
-/// **Threading:** one thread at a time.
+/// Not thread-safe.
 final class ShutdownSequence {
 
     private final EnumMap<Component, Runnable> closers = new EnumMap<>(Component.class);
 
-    /// What there is to close, the first one first.
+    /// The components, in closing order.
     enum Component {
         METADATA_PUBLISHER,
         CONFIG_REPORTER,
@@ -25,26 +25,28 @@ final class ShutdownSequence {
         INCARNATION_WATCHER,
         PEER_NAMES,
         REPLICATION,
-        /// While the connections of other nodes are up: their sessions go to the next controller.
+        /// Transferred while other nodes are still connected, so that their sessions move to the
+        /// next controller.
         LEADERSHIP,
-        /// Closed before the heartbeat ends: the controller, which then looks, is refused, and
-        /// knows at once.
+        /// Closed before heartbeats stop, so that the controller's liveness probe is refused and
+        /// the shutdown is detected immediately.
         INTERNAL_LISTENER,
-        /// After the partitions: a fenced broker could not finish its acknowledgements.
+        /// Closed after the partitions, because a fenced broker could not complete its pending
+        /// acknowledgements.
         MEMBERSHIP,
         METADATA,
         EVENT_LOOPS,
         METERS
     }
 
-    /// Takes note of a part that is open.
+    /// Registers the action that closes an opened component.
     void add(Component component, Runnable closer) {
         closers.put(component, closer);
     }
 
-    /// Closes everything, the rest also after a failure. Once.
+    /// Closes all registered components, continuing after failures. Later calls have no effect.
     ///
-    /// @throws RuntimeException the first failure, with those after it
+    /// @throws RuntimeException the first failure, with later ones attached as suppressed
     void closeAll() {
         RuntimeException firstFailure = null;
         for (var closer : closers.values()) {

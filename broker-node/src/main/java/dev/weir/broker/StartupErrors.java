@@ -14,12 +14,14 @@ import dev.weir.replica.storage.StorageException;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Words for what can go wrong at a start.
+/// Converts startup failures into a [BrokerStartException] whose one-line message gives the
+/// operator the cause and the remedy.
 final class StartupErrors {
 
     private StartupErrors() {}
 
-    /// The one line that an operator gets. What is not expected here stays what it is.
+    /// Returns a [BrokerStartException] for a known kind of failure, and any other failure
+    /// unchanged.
     static RuntimeException explain(RuntimeException failure) {
         var denied = PermissionDiagnostics.explain(failure);
         if (denied.isPresent() && !(failure instanceof BrokerStartException)) {
@@ -30,12 +32,12 @@ final class StartupErrors {
             case LogException.DirectoryLockedException locked ->
                     new BrokerStartException(
                             locked.path()
-                                    + " is in use by another process: stop that one, or give this"
-                                    + " node its own data.dir",
+                                    + " is in use by another process: stop that process, or give"
+                                    + " this node its own data.dir",
                             locked);
             case LogException.DiskFullException full ->
                     new BrokerStartException(
-                            full.getMessage() + ": free space there and start again", full);
+                            full.getMessage() + ": free up disk space and start again", full);
             case LogException.ResourcesExhaustedException exhausted ->
                     new BrokerStartException(
                             exhausted.getMessage()
@@ -49,7 +51,8 @@ final class StartupErrors {
             case LogException.CorruptLogException corrupt ->
                     new BrokerStartException(
                             corrupt.getMessage()
-                                    + ": check the disk; 'weir log verify' shows what is damaged",
+                                    + ": check the disk, and run 'weir log verify' to list the"
+                                    + " corrupt data",
                             corrupt);
             case ConfigException e -> wrap(e);
             case MetadataException e -> wrap(e);
@@ -72,7 +75,9 @@ final class StartupErrors {
         }
     }
 
-    /// @param key of the configuration
+    /// Returns the error for an address that cannot be bound.
+    ///
+    /// @param key the configuration key that sets the address
     static BrokerStartException cannotListen(String key, HostPort address, Exception cause) {
         return new BrokerStartException(
                 "cannot listen on "

@@ -16,7 +16,8 @@ import io.grpc.stub.ServerCalls;
 
 import java.util.ArrayList;
 
-/// The services as generated, but for how their streams read and write batches: with fewer copies.
+/// Binds the produce and fetch gRPC services with custom marshallers on their streaming methods, to
+/// avoid copying record batches. All other methods keep the generated marshallers.
 final class StreamMarshallerBindings {
 
     private StreamMarshallerBindings() {}

@@ -33,10 +33,10 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/// The metadata of a node that votes in the quorum, or waits to be added to it.
+/// The metadata access of a node that is a voter in the metadata quorum, or is waiting to be added
+/// as one. It runs the node's quorum member and serves the controller and metadata feed RPCs.
 final class VoterMetadata implements NodeMetadata {
 
-    /// Questions about the past that wait at a time.
     private static final int MAX_QUEUED_HISTORY_QUERIES = 64;
 
     private final MetadataQuorum quorum;
@@ -76,13 +76,15 @@ final class VoterMetadata implements NodeMetadata {
                         0,
                         TimeUnit.SECONDS,
                         new ArrayBlockingQueue<>(MAX_QUEUED_HISTORY_QUERIES),
-                        new NamedThreadFactory("metadata-past"));
+                        new NamedThreadFactory("metadata-history"));
         feeds = new MetadataFeedGrpcHandler(quorum, historyReaders);
         source = new QuorumMetadataSource(quorum, gateway, historyReaders);
         joinStatus = new QuorumJoinStatus(quorum, config);
     }
 
-    /// @throws dev.weir.metadata.QuorumException the node cannot take part
+    /// Starts this node's quorum member.
+    ///
+    /// @throws dev.weir.metadata.QuorumException if the node cannot take part in the quorum
     static VoterMetadata start(
             BrokerConfig config, EventLoops loops, MeterRegistry meters, HaltCallback halt) {
         var quorum =
@@ -154,7 +156,7 @@ final class VoterMetadata implements NodeMetadata {
                                                 .formatted(nodeId, host),
                                         "The running node is unaffected. Stop the second process;"
                                                 + " see 'A node is refused as a duplicate' in"
-                                                + " docs/runbook.md."));
+                                                + " docs/guides/runbook.md."));
     }
 
     @Override

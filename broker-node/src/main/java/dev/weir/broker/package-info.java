@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// One node: the order in which its parts start and stop.
+/// Assembles a node from its components and controls their startup and shutdown order.
 ///
-/// [dev.weir.broker.BrokerNode] owns every part and decides nothing else; all rules are in the
-/// packages below.
+/// [BrokerNode] owns all components, [ServiceWiring] creates the services and their handlers, and
+/// [NodeListeners] opens the ports. The broker's logic is in the subpackages.
 @NullMarked
 package dev.weir.broker;
 

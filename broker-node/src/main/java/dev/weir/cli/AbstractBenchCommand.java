@@ -7,29 +7,37 @@ import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine.Option;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 
-/// What the benchmarks share: what to send, what it cost, how it is reported.
+/// The base class of the produce and consume benchmarks. It provides the common options, generates
+/// record values, measures CPU usage and prints the results.
 abstract class AbstractBenchCommand extends ClientCommand {
 
-    /// Random bytes that all values are cut from, so that a value costs no CPU and no codec shrinks
-    /// it.
+    /// The size of the pool of random bytes from which values are sliced, so that values cost no
+    /// CPU to generate and are incompressible.
     private static final int POOL_BYTES = 1 << 22;
 
     private static final int VALUES = 64;
     private static final double BYTES_PER_GB = 1e9;
     private static final double BYTES_PER_MB = 1e6;
 
-    @Option(names = "--topic", required = true, paramLabel = "T", description = "Must exist.")
+    @Option(
+            names = "--topic",
+            required = true,
+            paramLabel = "T",
+            description = "The topic to use. It must already exist.")
     private String topic = "";
 
     @Option(
             names = "--records",
             paramLabel = "N",
             defaultValue = "1000000",
-            description = "Default: ${DEFAULT-VALUE}.")
+            description = "The number of records. Default: ${DEFAULT-VALUE}.")
     private long records;
 
     @Option(
@@ -37,7 +45,7 @@ abstract class AbstractBenchCommand extends ClientCommand {
             converter = UnitConverters.Bytes.class,
             paramLabel = "BYTES",
             defaultValue = "1024",
-            description = "Of a record's value. Default: ${DEFAULT-VALUE}.")
+            description = "The size of each record value. Default: ${DEFAULT-VALUE}.")
     private int recordSize;
 
     @Option(
@@ -45,21 +53,20 @@ abstract class AbstractBenchCommand extends ClientCommand {
             split = ",",
             paramLabel = "PID",
             description =
-                    "The nodes' processes, here: their CPU over the run is added to the total.")
+                    "The process ids of nodes on this machine. Their CPU time during the run is"
+                            + " included in the total.")
     private List<Long> pids = List.of();
 
     private double clientCpuStartSeconds;
     private double nodesCpuStartSeconds;
 
-    /// What a benchmark measured.
+    /// The result of a benchmark run.
     ///
-    /// @param records how many
-    /// @param bytes of their values
-    /// @param seconds it took
-    /// @param latency what was timed
+    /// @param bytes the total size of the record values
+    /// @param seconds the elapsed time
     record Measurement(long records, long bytes, double seconds, LatencyHistogram latency) {}
 
-    /// Runs the benchmark proper.
+    /// Runs the workload and returns its measurement.
     abstract Measurement measure(WeirClient client, int partitions) throws Exception;
 
     @Override
@@ -84,8 +91,8 @@ abstract class AbstractBenchCommand extends ClientCommand {
         report(measurement, clientCpu, totalCpu);
     }
 
-    /// Ends a warm-up: CPU counts from here on, and no longer from the start of the process. Any
-    /// thread that [#measure] waits for.
+    /// Ends the warm-up, so that CPU time is measured from now instead of from process start. May
+    /// be called from any thread that [#measure] waits for.
     final void endWarmUp() {
         clientCpuStartSeconds = ProcessCpu.ownSeconds();
         nodesCpuStartSeconds = ProcessCpu.seconds(pids);
@@ -107,7 +114,9 @@ abstract class AbstractBenchCommand extends ClientCommand {
                         latency.percentileMs(0.999),
                         latency.maxMs(),
                         clientCpu,
-                        totalCpu == null ? "not asked (--pids)" : "%.2f".formatted(totalCpu));
+                        totalCpu == null
+                                ? "not measured (use --pids)"
+                                : "%.2f".formatted(totalCpu));
         out().println(
                         JsonBuilder.object()
                                 .put("records", measurement.records())
@@ -126,7 +135,7 @@ abstract class AbstractBenchCommand extends ClientCommand {
         return recordSize;
     }
 
-    /// Values to send in turn; the producer copies them.
+    /// Returns values to send in rotation. They can be reused because the producer copies them.
     final byte[][] values() {
         var pool = new byte[Math.max(POOL_BYTES, recordSize)];
         new Random(1).nextBytes(pool);
@@ -136,5 +145,50 @@ abstract class AbstractBenchCommand extends ClientCommand {
             values[i] = Arrays.copyOfRange(pool, from, from + recordSize);
         }
         return values;
+    }
+
+    /// Reads the CPU time of processes from `/proc/PID/stat` (see proc(5)): user plus system time
+    /// of all threads since the process started.
+    private static final class ProcessCpu {
+
+        /// `USER_HZ`, which is 100 in every Linux ABI for x86-64.
+        private static final double TICKS_PER_SECOND = 100;
+
+        /// The field's index, counted from the field after the command name (field 3 in proc(5)).
+        private static final int UTIME = 11;
+
+        private static final int STIME = 12;
+
+        private ProcessCpu() {}
+
+        /// Returns the CPU seconds that this process has used, including JVM startup.
+        static double ownSeconds() {
+            return seconds("self");
+        }
+
+        /// Returns the total CPU seconds of the given processes.
+        ///
+        /// @throws CommandFailedException if one of them is not running
+        static double seconds(List<Long> pids) {
+            return pids.stream().mapToDouble(pid -> seconds(String.valueOf(pid))).sum();
+        }
+
+        private static double seconds(String pid) {
+            try {
+                var stat = Files.readString(Path.of("/proc", pid, "stat"));
+                // The command name is in parentheses and may contain any character, so search for
+                // the
+                // last ')'.
+                var fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+                return (Long.parseLong(fields[UTIME]) + Long.parseLong(fields[STIME]))
+                        / TICKS_PER_SECOND;
+            } catch (IOException e) {
+                throw new CommandFailedException(
+                        "there is no process "
+                                + pid
+                                + ": --pids must list the process ids of running nodes",
+                        e);
+            }
+        }
     }
 }

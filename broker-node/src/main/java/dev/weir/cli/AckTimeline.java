@@ -4,10 +4,10 @@ package dev.weir.cli;
 import java.util.Arrays;
 import java.util.OptionalLong;
 
-/// When acknowledgements came, and how long none came around a failure. Times are of one monotonic
-/// clock, in nanoseconds.
+/// Records the arrival times of produce acknowledgements and derives the failover time from them.
+/// All times are nanoseconds on one monotonic clock.
 ///
-/// **Threading:** any thread.
+/// Thread-safe.
 final class AckTimeline {
 
     private static final int CAPACITY = 1024;
@@ -15,9 +15,9 @@ final class AckTimeline {
     private long[] timesNs = new long[CAPACITY];
     private int count;
 
-    /// An acknowledgement came.
+    /// Records an acknowledgement.
     ///
-    /// @param atNs not below that of the call before
+    /// @param atNs must not be earlier than that of the previous call
     synchronized void add(long atNs) {
         if (count == timesNs.length) {
             timesNs = Arrays.copyOf(timesNs, 2 * count);
@@ -25,20 +25,19 @@ final class AckTimeline {
         timesNs[count++] = atNs;
     }
 
-    /// How many came.
     synchronized int count() {
         return count;
     }
 
-    /// When the last one came; empty: none did.
+    /// Returns the time of the last acknowledgement, or empty if there was none.
     synchronized OptionalLong lastNs() {
         return count == 0 ? OptionalLong.empty() : OptionalLong.of(timesNs[count - 1]);
     }
 
-    /// From a failure to the end of the longest gap between two acknowledgements that ends after
-    /// it. A gap may begin before the failure.
+    /// Returns the time from a failure to the end of the longest gap between acknowledgements that
+    /// ends after it. The gap may begin before the failure.
     ///
-    /// @return empty: none came after the failure
+    /// @return empty if no acknowledgement arrived after the failure
     synchronized OptionalLong failoverNs(long failureNs) {
         var longestNs = -1L;
         var endNs = 0L;

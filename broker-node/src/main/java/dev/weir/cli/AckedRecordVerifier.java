@@ -5,9 +5,10 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.Map;
 
-/// Compares what was acknowledged to one producer with what a partition holds afterwards.
+/// Compares the records acknowledged to one producer with the contents of a partition, and counts
+/// lost, duplicated and reordered records.
 ///
-/// The producer numbers its records 0, 1, 2, ... in the order in which it sends them.
+/// The producer numbers its records 0, 1, 2, ... in send order.
 final class AckedRecordVerifier {
 
     private final Map<Integer, Long> acknowledged;
@@ -17,12 +18,14 @@ final class AckedRecordVerifier {
     private int outOfOrder;
     private int last = -1;
 
-    /// @param acknowledged each acknowledged record's offset, by number
+    /// Creates a verifier.
+    ///
+    /// @param acknowledged the offset of each acknowledged record, by record number
     AckedRecordVerifier(Map<Integer, Long> acknowledged) {
         this.acknowledged = Map.copyOf(acknowledged);
     }
 
-    /// The next record that the partition holds.
+    /// Processes the partition's next record. Must be called in offset order.
     void read(long offset, int number) {
         if (seen.get(number)) {
             duplicates++;
@@ -36,7 +39,7 @@ final class AckedRecordVerifier {
         last = Math.max(last, number);
     }
 
-    /// Acknowledged records that are not where the acknowledgement said.
+    /// Returns the number of acknowledged records that were not found at their acknowledged offset.
     int lost() {
         var lost = 0;
         for (var record : acknowledged.entrySet()) {
@@ -47,17 +50,17 @@ final class AckedRecordVerifier {
         return lost;
     }
 
-    /// Records that are there again.
+    /// Returns the number of extra copies of records that were read.
     int duplicates() {
         return duplicates;
     }
 
-    /// Records behind one that was sent later.
+    /// Returns the number of records stored after a record that was sent later.
     int outOfOrder() {
         return outOfOrder;
     }
 
-    /// Records read, each counted once.
+    /// Returns the number of distinct records read.
     int distinct() {
         return found.size();
     }

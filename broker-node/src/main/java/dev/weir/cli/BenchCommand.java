@@ -9,19 +9,20 @@ import picocli.CommandLine.Spec;
 import java.util.List;
 import java.util.concurrent.Callable;
 
-/// `weir bench`: measures a cluster that runs.
+/// The `weir bench` command group, whose subcommands measure throughput, latency, failover time and
+/// rebalance time.
 @Command(
         name = "bench",
         mixinStandardHelpOptions = true,
         description = {
-            "Measures a running cluster (failover: one of its own). The last line on standard"
+            "Benchmarks a running cluster ('failover' starts its own). The last line on standard"
                     + " output is JSON:",
             "  {\"records\":N,\"recordsPerSecond\":..,\"megabytesPerSecond\":..,"
                     + "\"latencyMs\":LATENCY,",
             "   \"clientCpuSecondsPerGb\":..,\"totalCpuSecondsPerGb\":..}",
             "  LATENCY is {\"p50\":..,\"p99\":..,\"p999\":..,\"max\":..}",
-            "MB and GB are 10^6 and 10^9 bytes of record values; client CPU counts from the start"
-                    + " of the process, or from the end of the warm-up if one was asked for."
+            "MB and GB are 10^6 and 10^9 bytes of record values. Client CPU time is measured from"
+                    + " process start, or from the end of the warm-up if there is one."
         })
 final class BenchCommand implements Callable<Integer>, Subcommand.Group {
 

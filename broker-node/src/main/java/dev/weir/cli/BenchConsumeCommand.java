@@ -9,12 +9,14 @@ import picocli.CommandLine.Option;
 
 import java.time.Duration;
 
-/// `weir bench consume`: reads as fast as it goes; latency is the wait for a batch.
+/// The `weir bench consume` command, which measures maximum consume throughput. Latency is the time
+/// spent waiting for each batch.
 @Command(
         name = "consume",
         description =
-                "Reads records from the beginning as fast as it goes, decoded. Latency: the wait"
-                        + " for a batch. --record-size is not used.",
+                "Consumes and decodes records from the beginning of a topic as fast as possible."
+                        + " Latency is the time spent waiting for each batch. --record-size is"
+                        + " ignored.",
         footer = {
             "",
             "Examples:",
@@ -31,15 +33,15 @@ final class BenchConsumeCommand extends AbstractBenchCommand {
             paramLabel = "N",
             defaultValue = "0",
             description =
-                    "Read first and not counted, up to the end of a batch. Default:"
-                            + " ${DEFAULT-VALUE}.")
+                    "The number of records to read before measuring, rounded up to a whole batch."
+                            + " Default: ${DEFAULT-VALUE}.")
     private long warmUpRecords;
 
     @Option(
             names = "--discard",
             description =
-                    "Batches are checked (CRC) and dropped, records not decoded. MB and GB are"
-                            + " stored bytes then.")
+                    "Verify each batch's CRC and discard it without decoding its records. MB and GB"
+                            + " then refer to stored bytes.")
     private boolean isDiscarding;
 
     @Option(
@@ -47,8 +49,8 @@ final class BenchConsumeCommand extends AbstractBenchCommand {
             paramLabel = "G",
             defaultValue = "",
             description =
-                    "Read as the only member of this consumer group, which commits by itself. A"
-                            + " group goes on where it got: use a new name for each run.")
+                    "Consume as the only member of this consumer group, with auto-commit. A group"
+                        + " resumes from its committed offsets, so use a new name for each run.")
     private String group = "";
 
     private long count;
@@ -79,7 +81,7 @@ final class BenchConsumeCommand extends AbstractBenchCommand {
         }
     }
 
-    /// @param end how many records to have read, warm-up included, when it comes back
+    /// Reads until the total number of records read, including the warm-up, reaches `end`.
     private void readTo(BenchRecordSource reader, long end, LatencyHistogram latency) {
         var progress = new ProgressLine(err());
         try {
@@ -92,7 +94,7 @@ final class BenchConsumeCommand extends AbstractBenchCommand {
                 }
                 if (count == before) {
                     throw new CommandFailedException(
-                            "the topic has only %d records: give --records %d"
+                            "the topic has only %d records: use --records %d"
                                     .formatted(count, Math.max(0, count - warmUpRecords)));
                 }
                 var read = count;

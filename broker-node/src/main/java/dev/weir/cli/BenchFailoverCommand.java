@@ -21,23 +21,23 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 
-/// `weir bench failover`: how long a producer gets no acknowledgement when a node fails, and
-/// whether everything that was acknowledged is there afterwards.
+/// The `weir bench failover` command, which measures how long a producer receives no
+/// acknowledgements when a node fails, and verifies that no acknowledged record is lost.
 @Command(
         name = "failover",
         mixinStandardHelpOptions = true,
         description = {
-            "Measures how long a producer gets no acknowledgement when a node fails, and compares"
-                    + " what was acknowledged with what is there afterwards.",
-            "Runs three nodes of its own in a temporary directory. A producer sends 200 records a"
-                    + " second of 1 KiB, acks=all, to a partition that the victim leads (follower:"
-                    + " that it only follows in). Blind time: from the failure to the end of the"
-                    + " longest gap between acknowledgements. After each run the victim comes back,"
-                    + " and the next one begins when every in-sync set is full.",
+            "Measures how long a producer receives no acknowledgements when a node fails, and"
+                    + " verifies that every acknowledged record is still stored.",
+            "Starts its own three-node cluster in a temporary directory. A producer sends 200"
+                + " records of 1 KiB per second with acks=all to a partition that the victim leads"
+                + " (or follows, with --victim follower). Failover time runs from the failure to"
+                + " the end of the longest gap between acknowledgements. After each run the victim"
+                + " is brought back, and the next run starts when every ISR is complete.",
             "The last line on standard output is JSON:",
             "  {\"runs\":N,\"failoverMs\":{\"median\":..,\"max\":..},\"lost\":0,\"duplicates\":0,"
                     + "\"outOfOrder\":0,..}",
-            "Exit code 0 means: nothing lost, nothing twice, everything in order."
+            "Exit code 0 means that no record was lost, duplicated or reordered."
         },
         footer = {
             "",
@@ -53,7 +53,7 @@ final class BenchFailoverCommand implements Callable<Integer> {
     private static final int MAX_PARTITIONS = 10_000;
     private static final double NS_PER_MS = 1e6;
 
-    /// Reads a victim's word.
+    /// Parses the value of `--victim`.
     static final class VictimConverter implements ITypeConverter<Victim> {
         @Override
         public Victim convert(String value) {
@@ -74,7 +74,7 @@ final class BenchFailoverCommand implements Callable<Integer> {
             names = "--runs",
             paramLabel = "N",
             defaultValue = "10",
-            description = "Default: ${DEFAULT-VALUE}.")
+            description = "The number of failures to measure. Default: ${DEFAULT-VALUE}.")
     private int runs;
 
     @Option(
@@ -83,10 +83,10 @@ final class BenchFailoverCommand implements Callable<Integer> {
             defaultValue = "leader",
             converter = VictimConverter.class,
             description = {
-                "leader: kill -9 of a leader that is not the active controller;",
-                "leader+controller: of one that is;",
-                "follower: of a node that only follows in the partition;",
-                "stop: SIGSTOP of a leader; planned: SIGTERM of a leader.",
+                "leader: kill -9 a partition leader that is not the active controller;",
+                "leader+controller: kill -9 a leader that is also the active controller;",
+                "follower: kill -9 a follower of the partition;",
+                "stop: send SIGSTOP to a leader; planned: send SIGTERM to a leader.",
                 "Default: ${DEFAULT-VALUE}."
             })
     private Victim victim = Victim.LEADER;
@@ -95,36 +95,38 @@ final class BenchFailoverCommand implements Callable<Integer> {
             names = "--partitions",
             paramLabel = "N",
             defaultValue = "3",
-            description = "Of the topic; one of them is written to. Default: ${DEFAULT-VALUE}.")
+            description =
+                    "The topic's number of partitions; only one is written to. Default:"
+                            + " ${DEFAULT-VALUE}.")
     private int partitions;
 
     @Option(
             names = "--durability",
             paramLabel = "fsync|replicated",
             defaultValue = "fsync",
-            description = "Of the topic. Default: ${DEFAULT-VALUE}.")
+            description = "The topic's durability setting. Default: ${DEFAULT-VALUE}.")
     private String durability = "fsync";
 
-    @Option(names = "--verbose", description = "Adds every run's figures to the JSON line.")
+    @Option(names = "--verbose", description = "Add the measurements of each run to the JSON line.")
     private boolean isVerbose;
 
     @Option(names = "--bootstrap", hidden = true)
     private @Nullable String bootstrap;
 
-    @SuppressWarnings("UnusedVariable") // every command takes it
+    @SuppressWarnings("UnusedVariable") // accepted for consistency with the other commands
     @Option(
             names = "--output",
             paramLabel = "text|json",
             defaultValue = "json",
             hidden = true,
-            description = "The last line is JSON in both.")
+            description = "Has no effect: the last line is always JSON.")
     private ClientCommand.OutputFormat output = ClientCommand.OutputFormat.JSON;
 
     @Spec
     @SuppressWarnings("NullAway.Init") // set by picocli
     private CommandSpec spec;
 
-    /// The nodes' files stay: something went wrong that they may explain.
+    /// Whether to keep the nodes' files for diagnosing a failed run.
     private volatile boolean keepsFiles;
 
     @Override
@@ -171,8 +173,8 @@ final class BenchFailoverCommand implements Callable<Integer> {
     private void checkOptions() {
         if (bootstrap != null) {
             throw new CommandFailedException(
-                    "--bootstrap: this benchmark kills nodes, so it runs three of its own: leave"
-                            + " the option out");
+                    "--bootstrap is not supported: this benchmark kills nodes, so it starts its own"
+                            + " cluster; omit the option");
         }
         if (runs < 1 || runs > MAX_RUNS) {
             throw new CommandFailedException("--runs " + runs + ": use 1 to " + MAX_RUNS);
@@ -188,7 +190,7 @@ final class BenchFailoverCommand implements Callable<Integer> {
     }
 
     private String describe(FailoverBenchRunner.Result result) {
-        return "node %d %s, blind %.0f ms; %,d records acknowledged, lost %d, duplicates %d,"
+        return "node %d %s, failover time %.0f ms; %,d records acknowledged, lost %d, duplicates %d,"
                         .formatted(
                                 result.node(),
                                 switch (victim) {
@@ -201,11 +203,11 @@ final class BenchFailoverCommand implements Callable<Integer> {
                                 result.acknowledged(),
                                 result.lost(),
                                 result.duplicates())
-                + " disorder %d; all in sync again after %.1f s"
+                + " out of order %d; all in sync again after %.1f s"
                         .formatted(result.outOfOrder(), result.recoveryNs() / 1e9);
     }
 
-    /// @return whether nothing was lost, doubled or out of order
+    /// Prints the JSON result and returns whether no record was lost, duplicated or reordered.
     private boolean report(List<FailoverBenchRunner.Result> results) {
         var lost = results.stream().mapToInt(FailoverBenchRunner.Result::lost).sum();
         var duplicates = results.stream().mapToInt(FailoverBenchRunner.Result::duplicates).sum();
@@ -254,7 +256,7 @@ final class BenchFailoverCommand implements Callable<Integer> {
                 .put("recoveryMs", result.recoveryNs() / NS_PER_MS);
     }
 
-    /// The mean of the two middle ones when there is no one in the middle.
+    /// Returns the median, which for an even count is the mean of the two middle values.
     static double median(long[] sorted) {
         var middle = sorted.length / 2;
         return sorted.length % 2 == 1

@@ -27,20 +27,21 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/// `weir bench group`: how long partitions have no reader when a group changes.
+/// The `weir bench group` command, which measures how long partitions go unconsumed while a
+/// consumer group rebalances.
 @Command(
         name = "group",
         description = {
-            "Measures how fast a consumer group settles: a topic grows from as many partitions as"
-                    + " there are members; then one more member, a process of its own, is killed"
-                    + " (kill -9), and another one stopped (SIGSTOP). Makes a topic of its own, and"
-                    + " deletes it.",
+            "Measures how fast a consumer group rebalances. A temporary topic starts with one"
+                + " partition per member and is then expanded. Next, an extra member in a separate"
+                + " process is killed (kill -9), and another is paused (SIGSTOP). The topic is"
+                + " deleted afterwards.",
             "The last line on standard output is JSON:",
             "  {\"members\":N,\"partitions\":N,\"settledMs\":..,\"stopped\":N,\"killedMs\":..,"
                     + "\"pausedMs\":..}",
-            "settledMs: from the order to grow until every partition is read; stopped: how many"
-                    + " partitions were taken from their readers for it; killedMs, pausedMs: from"
-                    + " the signal until the member's partitions are read again."
+            "settledMs is the time from the request to add partitions until all are assigned;"
+                + " stopped is the number of partitions revoked meanwhile. killedMs and pausedMs"
+                + " are the times from the signal until the member's partitions are reassigned."
         },
         footer = {"", "Examples:", "  weir bench group --members 10 --partitions 900"})
 final class BenchGroupCommand extends ClientCommand {
@@ -52,17 +53,18 @@ final class BenchGroupCommand extends ClientCommand {
             names = "--members",
             paramLabel = "N",
             defaultValue = "10",
-            description = "Default: ${DEFAULT-VALUE}.")
+            description = "The number of group members. Default: ${DEFAULT-VALUE}.")
     private int members;
 
     @Option(
             names = "--partitions",
             paramLabel = "N",
             defaultValue = "900",
-            description = "That the topic grows to. Default: ${DEFAULT-VALUE}.")
+            description =
+                    "The number of partitions to expand the topic to. Default: ${DEFAULT-VALUE}.")
     private int partitions;
 
-    /// Who reads what.
+    /// The current owner of each partition.
     private final Map<TopicPartition, Member> owners = new ConcurrentHashMap<>();
 
     private final AtomicInteger revoked = new AtomicInteger();
@@ -72,7 +74,8 @@ final class BenchGroupCommand extends ClientCommand {
     void run(WeirClient client) throws IOException {
         if (members < 2 || partitions <= members) {
             throw new CommandFailedException(
-                    "use --members 2 or more, and more --partitions than that");
+                    "--members must be at least 2, and --partitions must be greater than"
+                            + " --members");
         }
         var topic = "bench-group-" + UUID.randomUUID();
         client.admin().createTopic(new NewTopic(topic, members, 0, Map.of()), false);
@@ -88,7 +91,8 @@ final class BenchGroupCommand extends ClientCommand {
             client.admin()
                     .alterTopic(topic, new TopicChange(partitions, Map.of(), List.of()), false);
             await(() -> owners.size() == partitions);
-            // The order's answer waits for all replicas; readers do not.
+            // Use the time of the last assignment: alterTopic waits for all replicas, but consumers
+            // do not.
             double settledMs = (lastAssignedNs - growStartNs) / NS_PER_MS;
             int revokedCount = revoked.get();
             await(() -> all.stream().allMatch(member -> member.owned() >= partitions / members));
@@ -96,9 +100,9 @@ final class BenchGroupCommand extends ClientCommand {
             double killedMs = measureMemberLoss(topic, "KILL");
             double silentMs = measureMemberLoss(topic, "STOP");
             err().printf(
-                            "settled in %.0f ms, %d partitions stopped for it; partitions of a"
-                                    + " killed member are read again after %.0f ms, of a silent one"
-                                    + " after %.0f ms%n",
+                            "rebalanced in %.0f ms, revoking %d partitions; the partitions of a"
+                                + " killed member were reassigned after %.0f ms, those of a paused"
+                                + " member after %.0f ms%n",
                             settledMs, revokedCount, killedMs, silentMs);
             out().println(
                             JsonBuilder.object()
@@ -109,7 +113,7 @@ final class BenchGroupCommand extends ClientCommand {
                                     .put("killedMs", killedMs)
                                     .put("pausedMs", silentMs));
         } finally {
-            // Each waits a while for its calls.
+            // Close in parallel, because each close waits briefly for its calls to end.
             try (var closers = Executors.newVirtualThreadPerTaskExecutor()) {
                 all.forEach(member -> closers.execute(member::closeAbruptly));
             }
@@ -117,9 +121,9 @@ final class BenchGroupCommand extends ClientCommand {
         }
     }
 
-    /// Has one more member join, and sends it a signal.
+    /// Starts an extra member in another process and sends it a signal once it owns its share.
     ///
-    /// @return until its partitions are read again, in milliseconds
+    /// @return the time until its partitions are reassigned, in milliseconds
     private double measureMemberLoss(String topic, String signal) throws IOException {
         var process =
                 SelfLauncher.process(
@@ -150,13 +154,14 @@ final class BenchGroupCommand extends ClientCommand {
         long deadlineNs = System.nanoTime() + TIMEOUT_NS;
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - deadlineNs > 0) {
-                throw new CommandFailedException("the group does not settle within a minute");
+                throw new CommandFailedException(
+                        "the group did not finish rebalancing within a minute");
             }
             LockSupport.parkNanos(1_000_000);
         }
     }
 
-    /// A member with a connection of its own.
+    /// A group member with its own client connection.
     private final class Member implements ConsumerRebalanceListener {
 
         private final WeirClient client = WeirClient.connect(connection());
@@ -184,7 +189,7 @@ final class BenchGroupCommand extends ClientCommand {
             return (int) owners.values().stream().filter(this::equals).count();
         }
 
-        /// Closes the connection, and says nothing before.
+        /// Closes the connection without leaving the group first.
         void closeAbruptly() {
             isClosed = true;
             client.close();

@@ -22,16 +22,17 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 
-/// `weir bench latency`: records at a steady rate, timed from when they were due to be sent until
-/// they were consumed, in one process with one clock.
+/// The `weir bench latency` command, which measures end-to-end latency by producing at a fixed rate
+/// and consuming in the same process, with one clock.
 ///
-/// Due, not sent: a producer that stalls must not make its own delay invisible.
+/// Latency is measured from a record's scheduled send time, not the actual one, so that a stalled
+/// producer cannot hide its own delay (coordinated omission).
 @Command(
         name = "latency",
         description = {
-            "Produces at a steady rate, to the partitions in turn, and consumes in the same"
-                    + " process. Latency: from when a record was due to be sent until it was"
-                    + " consumed."
+            "Measures end-to-end latency. Produces at a fixed rate, round-robin over the"
+                    + " partitions, and consumes in the same process. Latency runs from a record's"
+                    + " scheduled send time until it is consumed."
         },
         footer = {
             "",
@@ -43,7 +44,8 @@ final class BenchLatencyCommand extends AbstractBenchCommand {
 
     private static final Duration RECEIVE_TIMEOUT = Duration.ofSeconds(30);
 
-    /// How long the receiver waits at once, so that it hears that nothing more will come.
+    /// The timeout of one poll. It is short so that the receiver soon notices that the sender has
+    /// finished.
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
 
     private static final long UNKNOWN = -1;
@@ -52,12 +54,14 @@ final class BenchLatencyCommand extends AbstractBenchCommand {
             names = "--rate",
             paramLabel = "PER_SECOND",
             defaultValue = "1000",
-            description = "Records a second. Default: ${DEFAULT-VALUE}.")
+            description = "The number of records to send per second. Default: ${DEFAULT-VALUE}.")
     private long rate;
 
     @Option(
             names = "--one-in-flight",
-            description = "Instead of --rate: a record is due when the one before it was consumed.")
+            description =
+                    "Send each record when the previous one has been consumed, instead of at"
+                            + " --rate.")
     private boolean isOneInFlight;
 
     @Option(
@@ -65,7 +69,9 @@ final class BenchLatencyCommand extends AbstractBenchCommand {
             converter = UnitConverters.Seconds.class,
             paramLabel = "S",
             defaultValue = "0",
-            description = "Instead of --records: how long to measure, after the warm-up.")
+            description =
+                    "Measure for this long after the warm-up, instead of sending a fixed number of"
+                            + " --records.")
     private long seconds;
 
     @Option(
@@ -73,14 +79,16 @@ final class BenchLatencyCommand extends AbstractBenchCommand {
             converter = UnitConverters.Seconds.class,
             paramLabel = "S",
             defaultValue = "0",
-            description = "Records due in them are not counted. Default: ${DEFAULT-VALUE}.")
+            description =
+                    "The initial period whose records are not measured. Default: ${DEFAULT-VALUE}.")
     private long warmUpSeconds;
 
     @Option(
             names = "--acks",
             paramLabel = "all|leader|none",
             defaultValue = "all",
-            description = "Default: ${DEFAULT-VALUE}.")
+            description =
+                    "The acknowledgements that the producer waits for. Default: ${DEFAULT-VALUE}.")
     private Acks acks = Acks.ALL;
 
     @Option(
@@ -88,21 +96,20 @@ final class BenchLatencyCommand extends AbstractBenchCommand {
             converter = UnitConverters.Millis.class,
             paramLabel = "MS",
             defaultValue = "0",
-            description = "Default: ${DEFAULT-VALUE}.")
+            description = "How long the producer waits to fill a batch. Default: ${DEFAULT-VALUE}.")
     private long lingerMs;
 
     @Option(
             names = "--group",
             paramLabel = "G",
             defaultValue = "",
-            description =
-                    "Read as the only member of this consumer group, which commits by itself.")
+            description = "Consume as the only member of this consumer group, with auto-commit.")
     private String group = "";
 
     private final AtomicReference<@Nullable ClientException> failure = new AtomicReference<>();
     private final Semaphore consumed = new Semaphore(0);
 
-    /// How many records were sent, once no more will be; `UNKNOWN` before.
+    /// The total number of records sent, or `UNKNOWN` until the sender has finished.
     private final AtomicLong sent = new AtomicLong(UNKNOWN);
 
     @Override
@@ -131,7 +138,8 @@ final class BenchLatencyCommand extends AbstractBenchCommand {
             }
             if (latency.count() == 0) {
                 throw new CommandFailedException(
-                        "no record was due after the warm-up: give --seconds, or more --records");
+                        "no records were sent after the warm-up: set --seconds, or increase"
+                                + " --records");
             }
             return new Measurement(
                     latency.count(),
@@ -176,7 +184,7 @@ final class BenchLatencyCommand extends AbstractBenchCommand {
         sent.set(count);
     }
 
-    /// @return whether it was: false when the receiver gave up
+    /// Waits until the last record has been consumed. Returns false if the receiver gave up.
     private boolean awaitConsumed() {
         try {
             consumed.acquire();
@@ -200,7 +208,7 @@ final class BenchLatencyCommand extends AbstractBenchCommand {
         }
     }
 
-    /// @return when the last record came
+    /// Consumes all records and returns the time at which the last one arrived.
     private long receiveAll(
             BenchRecordSource reader, LatencyHistogram latency, long measuredFromNs) {
         var progress = new ProgressLine(err());
@@ -218,7 +226,7 @@ final class BenchLatencyCommand extends AbstractBenchCommand {
                     lastReceivedNs = nowNs;
                 } else if (nowNs - lastReceivedNs > RECEIVE_TIMEOUT.toNanos()) {
                     throw new CommandFailedException(
-                            "no record came for %d s, after %d: is something else using the topic?"
+                            "no record arrived for %d s after %d were received: check that no other client is using the topic"
                                     .formatted(RECEIVE_TIMEOUT.toSeconds(), received));
                 }
                 for (var fetched : batch) {

@@ -19,13 +19,13 @@ import picocli.CommandLine.Option;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
 
-/// `weir bench produce`: as fast as it goes; latency is from the call of `send` to the
-/// acknowledgement.
+/// The `weir bench produce` command, which measures maximum produce throughput. Latency is the time
+/// from `send` to the acknowledgement.
 @Command(
         name = "produce",
         description =
-                "Produces as fast as it goes. Latency: from the call of send to the"
-                        + " acknowledgement.",
+                "Produces records as fast as possible. Latency is the time from the send call to"
+                        + " the acknowledgement.",
         footer = {
             "",
             "Examples:",
@@ -37,14 +37,15 @@ final class BenchProduceCommand extends AbstractBenchCommand {
 
     private static final Duration FLUSH_TIMEOUT = Duration.ofMinutes(5);
 
-    /// Progress is looked at once in 1,024 records.
+    /// Limits progress updates to one per 1,024 records.
     private static final long PROGRESS_MASK = 1023;
 
     @Option(
             names = "--acks",
             paramLabel = "all|leader|none",
             defaultValue = "all",
-            description = "Default: ${DEFAULT-VALUE}.")
+            description =
+                    "The acknowledgements that the producer waits for. Default: ${DEFAULT-VALUE}.")
     private Acks acks = Acks.ALL;
 
     @Option(
@@ -52,7 +53,7 @@ final class BenchProduceCommand extends AbstractBenchCommand {
             converter = UnitConverters.Millis.class,
             paramLabel = "MS",
             defaultValue = "5",
-            description = "Default: ${DEFAULT-VALUE}.")
+            description = "How long the producer waits to fill a batch. Default: ${DEFAULT-VALUE}.")
     private long lingerMs;
 
     @Option(
@@ -60,28 +61,29 @@ final class BenchProduceCommand extends AbstractBenchCommand {
             converter = UnitConverters.Bytes.class,
             paramLabel = "BYTES",
             defaultValue = "262144",
-            description = "Default: ${DEFAULT-VALUE}.")
+            description = "The producer's batch size. Default: ${DEFAULT-VALUE}.")
     private int batchBytes;
 
     @Option(
             names = "--compression",
             paramLabel = "CODEC",
             defaultValue = "none",
-            description = "Default: ${DEFAULT-VALUE}.")
+            description = "The compression codec. Default: ${DEFAULT-VALUE}.")
     private Compression compression = Compression.NONE;
 
     @Option(
             names = "--partitions-spread",
             description =
-                    "Each record goes to the next partition in turn. Default: the producer fills a"
-                            + " batch for one partition, then goes to the next.")
+                    "Send records round-robin over the partitions. By default the producer fills a"
+                            + " batch for one partition before moving to the next.")
     private boolean spread;
 
     @Option(
             names = "--warm-up-records",
             paramLabel = "N",
             defaultValue = "0",
-            description = "Sent first and not counted. Default: ${DEFAULT-VALUE}.")
+            description =
+                    "The number of records to send before measuring. Default: ${DEFAULT-VALUE}.")
     private long warmUpRecords;
 
     private final AtomicReference<@Nullable ClientException> failure = new AtomicReference<>();
@@ -107,9 +109,9 @@ final class BenchProduceCommand extends AbstractBenchCommand {
         return new Measurement(records(), records() * recordSize(), seconds, latency);
     }
 
-    /// Comes back when everything is acknowledged.
+    /// Sends `count` records and waits until all are acknowledged.
     ///
-    /// @return how many seconds it took
+    /// @return the elapsed time in seconds
     private double sendAll(
             Producer producer, ProducerRecord[] records, long count, LatencyHistogram latency) {
         var progress = new ProgressLine(err());
@@ -125,7 +127,7 @@ final class BenchProduceCommand extends AbstractBenchCommand {
             }
             if (!producer.flush(FLUSH_TIMEOUT)) {
                 throw new CommandFailedException(
-                        "not everything was acknowledged: see the node's log");
+                        "timed out waiting for acknowledgements: see the node's log");
             }
             seconds = (System.nanoTime() - startNs) / 1e9;
         } finally {
@@ -138,7 +140,8 @@ final class BenchProduceCommand extends AbstractBenchCommand {
         return seconds;
     }
 
-    /// The records that are sent again and again: each value once for each partition it goes to.
+    /// Builds the records that are sent repeatedly, one for each combination of value and target
+    /// partition.
     private ProducerRecord[] prepare(int partitions) {
         var values = values();
         var targets = spread ? partitions : 1;
@@ -154,8 +157,8 @@ final class BenchProduceCommand extends AbstractBenchCommand {
         producer.send(record, new LatencyCallback(latency, failure, System.nanoTime()));
     }
 
-    /// A class and no lambda: one is made for each record, and the compiler of commands does not
-    /// see through what makes a lambda.
+    /// Records the latency of one send. It is not a lambda because one is allocated per record, and
+    /// the JIT compiler that CLI commands use does not inline the creation of lambdas.
     private record LatencyCallback(
             LatencyHistogram latency,
             AtomicReference<@Nullable ClientException> failure,

@@ -15,7 +15,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/// All partitions of a topic, read by themselves or as the only member of a group.
+/// Consumes all partitions of a topic for a benchmark, either by manual assignment or as the only
+/// member of a consumer group.
 sealed interface BenchRecordSource extends AutoCloseable {
 
     /// See [Reader#poll].
@@ -27,7 +28,9 @@ sealed interface BenchRecordSource extends AutoCloseable {
     @Override
     void close();
 
-    /// @param group empty: none
+    /// Opens a source for all partitions of `topic`.
+    ///
+    /// @param group the consumer group, or empty for manual assignment
     /// @param start earliest or latest
     static BenchRecordSource open(
             WeirClient client, String topic, int partitions, String group, StartPosition start) {
@@ -46,8 +49,8 @@ sealed interface BenchRecordSource extends AutoCloseable {
         return reader;
     }
 
-    /// Comes back when it has all partitions and knows where it is: what is produced from now on is
-    /// read.
+    /// Creates a group member. When starting from the latest offset, waits until it has a position
+    /// in every partition, so that all records produced from now on are consumed.
     private static Consumer member(
             WeirClient client, String topic, int partitions, String group, StartPosition start) {
         var consumer =
@@ -63,7 +66,7 @@ sealed interface BenchRecordSource extends AutoCloseable {
         return consumer;
     }
 
-    /// @param reader of every partition
+    /// A source backed by a reader that is assigned every partition.
     record Standalone(Reader reader) implements BenchRecordSource {
 
         @Override
@@ -82,7 +85,7 @@ sealed interface BenchRecordSource extends AutoCloseable {
         }
     }
 
-    /// @param consumer the group's only one
+    /// A source backed by the only consumer of a group.
     record GroupMember(Consumer consumer) implements BenchRecordSource {
 
         @Override

@@ -24,7 +24,8 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 
-/// `weir broker`: what holds for one node while the cluster runs.
+/// The `weir broker` command group, which manages the dynamic configuration and orphaned partitions
+/// of one node.
 @Command(
         name = "broker",
         mixinStandardHelpOptions = true,
@@ -33,7 +34,7 @@ import java.util.stream.Stream;
                         + " partitions.")
 final class BrokerCommand implements Callable<Integer>, Subcommand.Group {
 
-    /// The key that keeps leaderships off a node.
+    /// The configuration key that moves partition leadership off a node and keeps it off.
     static final String DRAIN = "leader.drain";
 
     @Spec
@@ -57,7 +58,7 @@ final class BrokerCommand implements Callable<Integer>, Subcommand.Group {
     /// `weir broker describe`.
     @Command(
             name = "describe",
-            description = "Shows the dynamic keys that hold for a node.",
+            description = "Shows the effective dynamic configuration of a node.",
             footer = {"", "Examples:", "  weir broker describe 1"})
     static final class Describe extends ClientCommand {
         @Parameters(paramLabel = "NODE", description = "The node's id.")
@@ -90,7 +91,7 @@ final class BrokerCommand implements Callable<Integer>, Subcommand.Group {
     /// `weir broker alter`.
     @Command(
             name = "alter",
-            description = "Sets and removes dynamic keys of a node, all or nothing.",
+            description = "Atomically sets and removes dynamic configuration keys of a node.",
             footer = {
                 "",
                 "Examples:",
@@ -110,7 +111,7 @@ final class BrokerCommand implements Callable<Integer>, Subcommand.Group {
         @Option(
                 names = "--remove-config",
                 paramLabel = "KEY",
-                description = "Back to what holds for the whole cluster.")
+                description = "Remove the node's override, so that the cluster-wide value applies.")
         private List<String> removed = List.of();
 
         @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
@@ -121,7 +122,11 @@ final class BrokerCommand implements Callable<Integer>, Subcommand.Group {
                     .filter(key -> BrokerConfigKey.byName(key).isPresent())
                     .filter(key -> ConfigKeys.key(key).isEmpty())
                     .findFirst()
-                    .map(key -> key + " can be set only in the node's file, and needs a restart")
+                    .map(
+                            key ->
+                                    key
+                                            + " can be set only in the node's configuration file,"
+                                            + " and requires a restart")
                     .orElseGet(super::invalidConfigHint);
         }
 
@@ -129,7 +134,7 @@ final class BrokerCommand implements Callable<Integer>, Subcommand.Group {
         void run(WeirClient client) {
             if (configs.isEmpty() && removed.isEmpty()) {
                 throw new CommandFailedException(
-                        "nothing to change: give --config or --remove-config");
+                        "nothing to change: specify --config or --remove-config");
             }
             var scope = new ConfigResource.Broker(nodeId);
             new ConfirmedConfigChange<>(

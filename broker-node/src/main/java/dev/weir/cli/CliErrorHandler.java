@@ -19,10 +19,10 @@ import java.io.PrintWriter;
 import java.io.UncheckedIOException;
 import java.util.Objects;
 
-/// The one place that turns a failure into a line for people and an exit code.
+/// Converts a command's failure into a one-line error message and an exit code.
 final class CliErrorHandler {
 
-    /// As a shell reports a program that was ended by SIGPIPE.
+    /// The exit code that shells report for a process killed by SIGPIPE.
     static final int BROKEN_PIPE = 141;
 
     private static final int MAX_CAUSES = 8;
@@ -43,13 +43,13 @@ final class CliErrorHandler {
         return CommandLine.ExitCode.USAGE;
     }
 
-    /// An argument came as bytes that are no characters.
+    /// Reports an argument whose bytes cannot be decoded as text.
     ///
-    /// @param number from 1 on
+    /// @param number the argument's position, starting at 1
     static int onUndecodableArgument(int number, String argument, PrintWriter err) {
         print(
                 err,
-                "argument %d, '%s', is not readable: give it in UTF-8, and set LC_ALL to a UTF-8 locale that 'locale -a' lists"
+                "argument %d, '%s', cannot be decoded: pass it in UTF-8, and set LC_ALL to a UTF-8 locale that 'locale -a' lists"
                         .formatted(number, argument));
         return CommandLine.ExitCode.USAGE;
     }
@@ -65,8 +65,7 @@ final class CliErrorHandler {
         return CommandLine.ExitCode.SOFTWARE;
     }
 
-    /// Standard output took not all of what the command said, although the command itself went
-    /// well.
+    /// Reports that a command succeeded but its output could not be written completely.
     static int onOutputFailure(IOException e, PrintWriter err) {
         if (isBrokenPipe(e)) {
             return BROKEN_PIPE;
@@ -74,11 +73,11 @@ final class CliErrorHandler {
         err.println(
                 "error: standard output could not be written: "
                         + text(e)
-                        + ": what the command did is done, its answer is lost");
+                        + ": the command completed, but its output is lost");
         return CommandLine.ExitCode.SOFTWARE;
     }
 
-    /// The line for people, without "error: ".
+    /// Returns the message to show for `e`, without the "error: " prefix.
     static String describe(Throwable e) {
         return switch (e) {
             case CommandFailedException failure -> text(failure);
@@ -97,13 +96,13 @@ final class CliErrorHandler {
                             + e.getClass().getSimpleName()
                             + ": "
                             + text(e)
-                            + ": please report it, with what WEIR_DEBUG=1 shows in addition";
+                            + ": please report it, with the stack trace that WEIR_DEBUG=1 prints";
         };
     }
 
     private static String describeIo(IOException e) {
         var kind = e.getClass().getSimpleName().replaceAll("Exception$", "");
-        return (kind.equals("IO") ? "reading or writing failed" : kind) + ": " + text(e);
+        return (kind.equals("IO") ? "I/O error" : kind) + ": " + text(e);
     }
 
     private static String text(Throwable e) {

@@ -26,11 +26,12 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// A command that is a client of a cluster: where it connects, what form its answer has.
+/// The base class of commands that connect to a running cluster. It provides the connection and
+/// output options, opens the client, and adds remedies to error messages.
 @Command(mixinStandardHelpOptions = true)
 abstract class ClientCommand implements Callable<Integer> {
 
-    /// How long a command waits for a node to be there at all: a person waits too.
+    /// How long to wait for a node to accept connections. It is short because the user is waiting.
     private static final long REACHABLE_TIMEOUT_MS = 5_000;
 
     private static final String BOOTSTRAP_VARIABLE = "WEIR_BOOTSTRAP";
@@ -38,11 +39,11 @@ abstract class ClientCommand implements Callable<Integer> {
     private static final int CONNECT_TIMEOUT_MS = 1_000;
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    /// Form of an answer.
+    /// The value of `--output`.
     enum OutputFormat {
-        /// For people.
+        /// Human-readable text.
         TEXT,
-        /// For scripts; one line, the last on standard output.
+        /// JSON for scripts, printed as the last line on standard output.
         JSON
     }
 
@@ -50,30 +51,30 @@ abstract class ClientCommand implements Callable<Integer> {
             names = "--bootstrap",
             paramLabel = "HOST:PORT[,..]",
             description =
-                    "A node's address, or several; one is enough. Default: $$WEIR_BOOTSTRAP, else"
-                            + " 127.0.0.1:9400.")
+                    "The addresses of one or more nodes; one is enough. Default: $$WEIR_BOOTSTRAP,"
+                            + " or else 127.0.0.1:9400.")
     private @Nullable String bootstrapOption;
 
     @Option(
             names = "--via-bootstrap",
             description =
-                    "Connect to the --bootstrap addresses only; nodes forward to leaders. For"
-                            + " networks where the addresses that nodes advertise cannot be"
-                            + " reached.")
+                    "Connect only to the --bootstrap addresses, and let those nodes forward"
+                        + " requests to the leaders. Use this when the advertised addresses are not"
+                        + " reachable.")
     private boolean viaBootstrap;
 
     @Option(
             names = "--output",
             paramLabel = "text|json",
             defaultValue = "text",
-            description = "Form of the answer. Default: ${DEFAULT-VALUE}.")
+            description = "Output format. Default: ${DEFAULT-VALUE}.")
     private OutputFormat output = OutputFormat.TEXT;
 
     @Spec
     @SuppressWarnings("NullAway.Init") // set by picocli
     private CommandSpec spec;
 
-    /// Does the work.
+    /// Runs the command.
     ///
     /// @param client closed by the caller
     abstract void run(WeirClient client) throws Exception;
@@ -98,13 +99,13 @@ abstract class ClientCommand implements Callable<Integer> {
         return 0;
     }
 
-    /// What the command waits for at the moment, beside what its client says. Asked on another
-    /// thread.
+    /// Returns the command's own reason for waiting, which takes precedence over the client's last
+    /// failure. Called from another thread.
     Optional<WaitReporter.Cause> waitingFor() {
         return Optional.empty();
     }
 
-    /// A failure after which the client goes on trying.
+    /// Describes a failure that the client is retrying.
     final WaitReporter.Cause cause(ClientException e) {
         return new WaitReporter.Cause(
                 e.reason(),
@@ -113,8 +114,8 @@ abstract class ClientCommand implements Callable<Integer> {
                         : String.valueOf(e.getMessage()));
     }
 
-    /// Comes back when something listens at one of the addresses: a client would go on trying for
-    /// longer than a person who mistyped the port wants to wait.
+    /// Waits until one of the bootstrap addresses accepts a connection. This fails sooner than the
+    /// client's own retries would, so that a mistyped port is reported quickly.
     private void awaitListener(ConnectionConfig connection) {
         var startNs = System.nanoTime();
         var deadlineNs = startNs + TimeUnit.MILLISECONDS.toNanos(reachableTimeoutMs());
@@ -136,14 +137,14 @@ abstract class ClientCommand implements Callable<Integer> {
             }
             if (!isNoticePrinted && System.nanoTime() - startNs > WaitReporter.INITIAL_DELAY_NS) {
                 isNoticePrinted = true;
-                err().println("waiting: no node answers at " + bootstrap() + " yet");
+                err().println("waiting: cannot connect to a node at " + bootstrap() + " yet");
                 err().flush();
             }
             LockSupport.parkNanos(RETRY_NS);
         }
     }
 
-    /// Connects to one of the addresses that the host has: a name may stand for all nodes.
+    /// Tries each IP address of the host, because one name may resolve to all nodes.
     private static void connect(HostPort node) throws IOException {
         IOException failure = null;
         for (var ip : InetAddress.getAllByName(node.host())) {
@@ -159,64 +160,69 @@ abstract class ClientCommand implements Callable<Integer> {
 
     private CommandFailedException unreachable(@Nullable Exception e) {
         return new CommandFailedException(
-                "no node answers at "
+                "cannot connect to a node at "
                         + bootstrap()
-                        + ": start one with 'weir dev', or name another with --bootstrap",
+                        + ": start one with 'weir dev', or specify another address with"
+                        + " --bootstrap",
                 e);
     }
 
     /// Called instead of [#run] if nothing listens at any address, before the command fails.
     void onUnreachable(String message) {}
 
-    /// How long the command waits until something listens.
+    /// Returns how long to wait for a bootstrap address to accept connections, in milliseconds.
     long reachableTimeoutMs() {
         return REACHABLE_TIMEOUT_MS;
     }
 
-    /// The topic that the command is about; null for none.
+    /// Returns the topic that the command operates on, or null if there is none.
     @Nullable String topicName() {
         return null;
     }
 
-    /// What to do when the topic is not there.
+    /// Returns the remedy to suggest if the topic does not exist.
     String missingTopicHint(String topic) {
-        return "make it with 'weir topic create %s'".formatted(topic);
+        return "create it with 'weir topic create %s'".formatted(topic);
     }
 
-    /// The remedy for a rejected configuration key or value.
+    /// Returns the remedy to suggest for a rejected configuration key or value.
     String invalidConfigHint() {
-        return "docs/configuration.md lists the keys";
+        return "docs/reference/configuration.md lists the keys";
     }
 
     private String describe(ClientException.Rejected e) {
         var topic = topicName();
         if (topic != null && e.reason().equals("UNKNOWN_TOPIC_OR_PARTITION")) {
             if (TopicNameValidator.isInternal(topic)) {
-                return "there is no topic %s: Weir makes its own topics when it needs them"
+                return "there is no topic %s: Weir creates its internal topics on first use"
                         .formatted(topic);
             }
             return "there is no topic %s: %s".formatted(topic, missingTopicHint(topic));
         }
         var remedy =
                 switch (e.reason()) {
-                    case "TOPIC_EXISTS" -> ": choose another name, or use the one there is";
-                    case "UNKNOWN_VOTER" -> ": 'weir cluster quorum' shows those there are";
-                    case "UNKNOWN_BROKER" -> ": 'weir cluster describe' shows those there are";
+                    case "TOPIC_EXISTS" -> ": choose another name, or use the existing topic";
+                    case "UNKNOWN_VOTER" -> ": 'weir cluster quorum' lists the voters";
+                    case "UNKNOWN_BROKER" -> ": 'weir cluster describe' lists the nodes";
                     case "VOTER_EXISTS" ->
                             ": remove that voter first with 'weir cluster remove-voter'";
-                    case "QUORUM_AT_RISK" -> ": bring voters back, or add one, first";
+                    case "QUORUM_AT_RISK" ->
+                            ": first restart the unavailable voters, or add a voter";
                     case "VOTER_NOT_READY" ->
-                            ": start its node, and pass the line that it logs while it waits";
+                            ": start its node, and pass the voter entry that the node logs while"
+                                    + " waiting to join";
                     case "BROKER_IN_USE" ->
-                            ": stop it for good; replicas cannot be moved yet: delete the topics,"
-                                    + " or keep the node id and replace the machine";
+                            ": stop the node permanently; replicas cannot be reassigned yet, so"
+                                + " delete its topics, or keep the node id and replace the machine";
                     case "NO_LEADER", "NOT_ENOUGH_REPLICAS" ->
-                            ": 'weir explain partition' says who is missing, and why";
+                            ": 'weir explain partition' shows which replicas are unavailable, and"
+                                    + " why";
                     case "UNKNOWN_TOPIC_ID" ->
-                            ": the topic was deleted, and perhaps made again, meanwhile: start the"
-                                    + " command again to go on with what has its name now";
-                    case "UNKNOWN_GROUP" -> ": 'weir group list' shows those there are";
-                    case "GROUP_NOT_EMPTY" -> ": 'weir group describe' shows them";
+                            ": the topic was deleted, and possibly recreated, while the command"
+                                    + " ran: run the command again to use the current topic of that"
+                                    + " name";
+                    case "UNKNOWN_GROUP" -> ": 'weir group list' lists the groups";
+                    case "GROUP_NOT_EMPTY" -> ": 'weir group describe' lists the members";
                     case "DELETION_NOT_CONFIRMED" ->
                             ": use --dry-run and --yes of 'weir topic alter' or 'weir cluster"
                                     + " config'";
@@ -226,7 +232,7 @@ abstract class ClientCommand implements Callable<Integer> {
         return e.getMessage() + " (" + e.reason() + ")" + remedy;
     }
 
-    /// How the options say to connect.
+    /// Returns the connection configuration that the options specify.
     final ConnectionConfig connection() {
         try {
             return ConnectionConfig.of(bootstrap())
@@ -243,8 +249,8 @@ abstract class ClientCommand implements Callable<Integer> {
                 : defaultBootstrap(System.getenv(BOOTSTRAP_VARIABLE));
     }
 
-    /// Where to connect when no option says it. An empty variable is none, as scripts and compose
-    /// files leave it.
+    /// Returns the bootstrap addresses to use without `--bootstrap`. A blank variable counts as
+    /// unset, because scripts and Compose files often leave it empty.
     static String defaultBootstrap(@Nullable String variable) {
         return variable == null || variable.isBlank()
                 ? ConnectionConfig.DEFAULT_BOOTSTRAP_SERVERS

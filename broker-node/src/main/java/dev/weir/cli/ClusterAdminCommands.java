@@ -19,10 +19,11 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/// The commands of `weir cluster` that change something.
+/// The `weir cluster` subcommands that change the cluster: `add-voter`, `remove-voter`,
+/// `elect-leaders`, `drain` and `remove-broker`.
 final class ClusterAdminCommands {
 
-    private static final String NODES_HINT = "'weir cluster describe' shows those there are";
+    private static final String NODES_HINT = "'weir cluster describe' lists the nodes";
 
     private static final long RETRY_MS = 500;
 
@@ -32,9 +33,10 @@ final class ClusterAdminCommands {
     @Command(
             name = "add-voter",
             description = {
-                "Adds a voter to the metadata quorum. Its node runs and waits for that; the line it"
-                        + " logs meanwhile has the words to pass here.",
-                "Answers when the voter has caught up and votes; its node may still be starting."
+                "Adds a voter to the metadata quorum. Start its node first; while waiting to join,"
+                        + " the node logs the argument to pass here.",
+                "Returns when the voter has caught up and joined the quorum. Its node may still be"
+                        + " starting."
             },
             footer = {
                 "",
@@ -44,7 +46,7 @@ final class ClusterAdminCommands {
     static final class AddVoter extends ClientCommand {
         @Parameters(
                 paramLabel = "ID@HOST:PORT:DIRECTORY_ID",
-                description = "As 'weir format' printed it on that node.")
+                description = "The voter entry that 'weir format' printed on that node.")
         private String voter = "";
 
         @Option(
@@ -52,7 +54,9 @@ final class ClusterAdminCommands {
                 converter = UnitConverters.Seconds.class,
                 paramLabel = "SECONDS",
                 defaultValue = "60",
-                description = "How long its node may take to answer. Default: ${DEFAULT-VALUE}.")
+                description =
+                        "How long to wait for the new voter's node to respond. Default:"
+                                + " ${DEFAULT-VALUE}.")
         private int timeoutS;
 
         private volatile ClientException.@Nullable Rejected notReady;
@@ -82,10 +86,11 @@ final class ClusterAdminCommands {
                                                     added.address().host(),
                                                     added.address().port()),
                             TimeUnit.SECONDS.toNanos(timeoutS));
-            print(this, voters, "node %d votes".formatted(added.nodeId()));
+            print(this, voters, "added node %d as a voter".formatted(added.nodeId()));
         }
 
-        /// Asks again while the voter does not answer: most people start its node just before.
+        /// Retries while the new voter is not ready, because its node has usually only just been
+        /// started.
         <T> T retryUntilReady(Supplier<T> operation, long timeoutNs) throws InterruptedException {
             long startNs = System.nanoTime();
             while (true) {
@@ -115,9 +120,10 @@ final class ClusterAdminCommands {
     @Command(
             name = "remove-voter",
             description = {
-                "Removes a voter from the metadata quorum: one whose disk or machine is lost, or"
-                    + " one that was stopped for good. A node that runs ends when it is removed.",
-                "Refused when the voters that live would be no majority afterwards."
+                "Removes a voter from the metadata quorum, for example after its disk or machine"
+                    + " was lost or it was permanently stopped. A running node shuts down when it"
+                    + " is removed.",
+                "The request is rejected if the remaining live voters would not form a majority."
             },
             footer = {
                 "",
@@ -132,14 +138,16 @@ final class ClusterAdminCommands {
         @Option(
                 names = "--directory-id",
                 paramLabel = "UUID",
-                description = "Its metadata directory. Default: the one with which it votes.")
+                description =
+                        "The id of the voter's metadata directory. Default: the id that the quorum"
+                                + " has for this node.")
         private @Nullable String directoryId;
 
         @Override
         void run(WeirClient client) {
             var directory = directoryId == null ? directoryOf(client) : directoryId;
             var voters = client.admin().removeVoter(nodeId, directory);
-            print(this, voters, "node %d votes no more".formatted(nodeId));
+            print(this, voters, "removed voter %d".formatted(nodeId));
         }
 
         private String directoryOf(WeirClient client) {
@@ -150,7 +158,7 @@ final class ClusterAdminCommands {
                     .orElseThrow(
                             () ->
                                     new CommandFailedException(
-                                            "node %d is no voter: 'weir cluster quorum' shows those there are"
+                                            "node %d is not a voter: 'weir cluster quorum' lists the voters"
                                                     .formatted(nodeId)));
         }
     }
@@ -174,7 +182,7 @@ final class ClusterAdminCommands {
         }
     }
 
-    /// A voter for scripts.
+    /// Returns a voter as JSON.
     static JsonBuilder json(QuorumDescription.Voter voter) {
         return JsonBuilder.object()
                 .put("id", voter.nodeId())
@@ -186,7 +194,7 @@ final class ClusterAdminCommands {
                         voter.matchIndex().isPresent() ? voter.matchIndex().getAsLong() : null);
     }
 
-    /// A voter for people, as configuration names it.
+    /// Formats a voter in the syntax of `quorum.voters`.
     static String line(QuorumDescription.Voter voter) {
         return "voter %d@%s:%s".formatted(voter.nodeId(), voter.address(), voter.directoryId());
     }
@@ -195,11 +203,12 @@ final class ClusterAdminCommands {
     @Command(
             name = "elect-leaders",
             description = {
-                "Gives partitions back to their preferred leaders: the first replica of each, where"
-                        + " it is in sync and live.",
-                "With --unclean: where nobody may lead, any live replica does. Acknowledged records"
-                        + " that only the others have are lost. Where one leads, its followers give"
-                        + " up what they kept because it lacks it."
+                "Moves the leadership of each partition to its preferred leader (the first"
+                        + " replica), if that replica is live and in sync.",
+                "With --unclean, a partition without an eligible leader elects any live replica,"
+                    + " and acknowledged records that only other replicas have are lost. If the"
+                    + " partition has a leader, its followers truncate the records that they had"
+                    + " kept because the leader lacks them."
             },
             footer = {
                 "",
@@ -208,17 +217,24 @@ final class ClusterAdminCommands {
                 "  weir cluster elect-leaders --topic orders --partition 3 --unclean"
             })
     static final class ElectLeaders extends ClientCommand {
-        @Option(names = "--topic", paramLabel = "TOPIC", description = "Default: all topics.")
+        @Option(
+                names = "--topic",
+                paramLabel = "TOPIC",
+                description = "Elect leaders only for this topic. Default: all topics.")
         private @Nullable String topic;
 
         @Option(
                 names = "--partition",
                 paramLabel = "P",
                 split = ",",
-                description = "Of the topic. Default: all of them.")
+                description = "Elect leaders only for these partitions of the topic. Default: all.")
         private List<Integer> partitions = List.of();
 
-        @Option(names = "--unclean", description = "Loses records. Needs --topic.")
+        @Option(
+                names = "--unclean",
+                description =
+                        "Run an unclean election, which can lose acknowledged records. Requires"
+                                + " --topic.")
         private boolean unclean;
 
         @Override
@@ -229,12 +245,12 @@ final class ClusterAdminCommands {
         @Override
         void run(WeirClient client) {
             if (topic == null && !partitions.isEmpty()) {
-                throw new CommandFailedException("--partition needs --topic: add it");
+                throw new CommandFailedException("--partition requires --topic");
             }
             if (topic == null && unclean) {
                 throw new CommandFailedException(
-                        "--unclean needs --topic: name what may lose records, best with"
-                                + " --partition");
+                        "--unclean requires --topic because it can lose records; preferably specify"
+                                + " --partition too");
             }
             var elected = client.admin().electLeaders(topic, partitions, unclean);
             if (isJsonOutput()) {
@@ -257,7 +273,7 @@ final class ClusterAdminCommands {
                 return;
             }
             elected.forEach(p -> out().println("elected " + p));
-            out().printf("%d partitions have another leader%n", elected.size());
+            out().printf("changed the leader of %d partition(s)%n", elected.size());
         }
     }
 
@@ -265,8 +281,9 @@ final class ClusterAdminCommands {
     @Command(
             name = "drain",
             description = {
-                "Moves leaderships off a node, and keeps them off until --undo: for the time before"
-                        + " it is stopped for long, or is looked at. Its replicas stay.",
+                "Moves partition leadership off a node and keeps it off until --undo. Use it before"
+                        + " a long shutdown or while investigating the node. Its replicas are not"
+                        + " moved.",
                 "The same as: weir broker alter NODE --config leader.drain=true"
             },
             footer = {"", "Examples:", "  weir cluster drain 2", "  weir cluster drain 2 --undo"})
@@ -274,7 +291,7 @@ final class ClusterAdminCommands {
         @Parameters(paramLabel = "NODE", description = "The node's id.")
         private int nodeId;
 
-        @Option(names = "--undo", description = "The node may lead again.")
+        @Option(names = "--undo", description = "Allow the node to lead partitions again.")
         private boolean undo;
 
         @Override
@@ -295,7 +312,9 @@ final class ClusterAdminCommands {
                                         .put("metadataOffset", offset));
             } else {
                 out().printf(
-                                undo ? "node %d may lead again%n" : "leaderships leave node %d%n",
+                                undo
+                                        ? "node %d may lead again%n"
+                                        : "moving partition leadership off node %d%n",
                                 nodeId);
             }
         }
@@ -305,8 +324,8 @@ final class ClusterAdminCommands {
     @Command(
             name = "remove-broker",
             description =
-                    "Forgets a node that is down for good. Refused while it lives or holds"
-                            + " replicas, which cannot be moved yet.",
+                    "Unregisters a node that is permanently down. The request is rejected while the"
+                            + " node is live or hosts replicas, which cannot be reassigned yet.",
             footer = {"", "Examples:", "  weir cluster remove-broker 4"})
     static final class RemoveBroker extends ClientCommand {
         @Parameters(paramLabel = "NODE", description = "The node's id; " + NODES_HINT + ".")
@@ -321,7 +340,7 @@ final class ClusterAdminCommands {
                                         .put("removed", nodeId)
                                         .put("metadataOffset", offset));
             } else {
-                out().printf("node %d is forgotten%n", nodeId);
+                out().printf("removed node %d%n", nodeId);
             }
         }
     }

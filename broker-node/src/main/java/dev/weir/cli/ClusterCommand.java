@@ -19,11 +19,12 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 
-/// `weir cluster`: the nodes, the quorum, the metadata.
+/// The `weir cluster` command group, which inspects and manages the nodes, the metadata quorum and
+/// the cluster metadata.
 @Command(
         name = "cluster",
         mixinStandardHelpOptions = true,
-        description = "Shows and changes the nodes and the metadata quorum; shows the metadata.")
+        description = "Shows and manages the nodes, the metadata quorum and the cluster metadata.")
 final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
 
     @Spec
@@ -56,8 +57,8 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
     @Command(
             name = "describe",
             description = {
-                "Shows the cluster's id, its controller and its nodes: which serve, which program"
-                        + " each runs, and whether their clocks agree."
+                "Shows the cluster id, the active controller and the nodes, with each node's state,"
+                        + " Weir version and any clock warning."
             },
             footer = {"", "Examples:", "  weir cluster describe --output json"})
     static final class Describe extends ClientCommand {
@@ -92,11 +93,11 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
                                 node.nodeId(),
                                 node.address(),
                                 controller == null
-                                        ? "without a controller nobody knows whether it serves"
+                                        ? "state unknown (no active controller)"
                                         : node.isFenced() ? "fenced" : "serving",
                                 node.info()
                                         .map(Describe::versionText)
-                                        .orElse(node.isFenced() ? "" : ", but does not answer"));
+                                        .orElse(node.isFenced() ? "" : ", but does not respond"));
             }
             for (var node : cluster.brokers()) {
                 node.info()
@@ -136,9 +137,9 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
     @Command(
             name = "quorum",
             description =
-                    "Shows the voters and observers of the metadata quorum, and the last log index"
-                        + " that each has, which voters are not in contact with the controller, and"
-                        + " how many more may fail.",
+                    "Shows the voters and observers of the metadata quorum with their last log"
+                            + " index, which voters are not in contact with the controller, and how"
+                            + " many more voters may fail.",
             footer = {"", "Examples:", "  weir cluster quorum"})
     static final class Quorum extends ClientCommand {
         @Override
@@ -215,8 +216,8 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
     @Command(
             name = "metadata",
             description = {
-                "Shows the whole metadata image: now, or as it was at an earlier offset"
-                        + " (metadata.history.ms says how far back).",
+                "Shows the complete metadata image, either current or at an earlier offset within"
+                        + " metadata.history.ms.",
                 "With --watch every change is printed as it is applied, until Ctrl-C."
             },
             footer = {
@@ -234,18 +235,18 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
                 names = "--at",
                 paramLabel = "OFFSET",
                 description =
-                        "The image at this metadata offset; between two batches: at the earlier"
-                                + " one.")
+                        "Show the image at this metadata offset. An offset between two batches"
+                                + " selects the earlier one.")
         private @Nullable Long at;
 
-        @Option(names = "--watch", description = "The image, then each change.")
+        @Option(names = "--watch", description = "Show the current image, then each change.")
         private boolean watch;
 
         @Override
         void run(WeirClient client) {
             if (watch && at != null) {
                 throw new CommandFailedException(
-                        "--at and --watch exclude each other: leave one out");
+                        "--at and --watch are mutually exclusive: omit one");
             }
             if (at != null && at < 0) {
                 throw new CommandFailedException("--at " + at + ": use 0 or more");

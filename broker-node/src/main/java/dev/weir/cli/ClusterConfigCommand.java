@@ -14,15 +14,15 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// `weir cluster config`: shows and changes the cluster's configuration, including the topic
-/// defaults.
+/// The `weir cluster config` command, which shows and changes the cluster-wide configuration,
+/// including the topic defaults.
 @Command(
         name = "config",
         description = {
             "Shows the cluster's configuration, after applying any changes atomically. Topics use"
                     + " these values unless they set their own.",
-            "The source 'file' marks a value that the cluster took from the configuration files of"
-                    + " its founding nodes."
+            "The source 'file' marks a value that was taken from the nodes' configuration files"
+                    + " when the cluster was created."
         },
         footer = {
             "",
@@ -40,7 +40,7 @@ final class ClusterConfigCommand extends ClientCommand {
     @Option(
             names = "--remove-config",
             paramLabel = "KEY",
-            description = "Resets a key to the value that the cluster was founded with.")
+            description = "Reset a key to the value that it had when the cluster was created.")
     private List<String> removed = List.of();
 
     @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();

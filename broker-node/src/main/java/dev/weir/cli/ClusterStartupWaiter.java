@@ -8,8 +8,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// Waits for a local cluster to start. There is no deadline, because a machine that lacks CPU can
-/// need minutes.
+/// Waits for a local cluster to start, printing progress periodically. There is no timeout, because
+/// a machine that is short of CPU can take minutes.
 ///
 /// @param err receives a progress line every 15 seconds
 /// @param clockNs a monotonic clock

@@ -3,19 +3,17 @@ package dev.weir.cli;
 
 import org.jspecify.annotations.Nullable;
 
-/// A command cannot do what it was asked. The message is the one line that the user sees: cause and
-/// cure, without control characters of text from outside.
+/// Thrown when a CLI command fails in an expected way. The message is the single line shown to the
+/// user. It states the cause and the remedy, and must not contain control characters from external
+/// text.
 final class CommandFailedException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
-    /// @param message one line
     CommandFailedException(String message) {
         super(message);
     }
 
-    /// @param message one line
-    /// @param cause what lies behind it
     CommandFailedException(String message, @Nullable Throwable cause) {
         super(message, cause);
     }

@@ -13,13 +13,12 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// `weir completion`: what makes a shell complete this program's commands and options.
+/// The `weir completion` command, which prints a tab-completion script for bash or zsh.
 @Command(
         name = "completion",
         mixinStandardHelpOptions = true,
         description = {
-            "Writes a script that has your shell complete the commands and options of weir after"
-                    + " TAB."
+            "Prints a shell script that enables tab completion of weir's commands and options."
         },
         footer = {
             "",
@@ -32,14 +31,14 @@ final class CompletionCommand implements Callable<Integer> {
 
     private static final Pattern VALUES = Pattern.compile("_args=\\(.*\\)");
 
-    /// Whose shell it is.
+    /// The supported shells.
     enum Shell {
         BASH,
         ZSH
     }
 
-    @Parameters(paramLabel = "bash|zsh", description = "Your shell.")
-    @SuppressWarnings("UnusedVariable") // the script itself looks which of them reads it
+    @Parameters(paramLabel = "bash|zsh", description = "The shell to generate the script for.")
+    @SuppressWarnings("UnusedVariable") // the same script serves both shells
     private Shell shell = Shell.BASH;
 
     @Spec
@@ -55,7 +54,7 @@ final class CompletionCommand implements Callable<Integer> {
         return 0;
     }
 
-    /// Words that options take are shown in small letters.
+    /// Converts the suggested option values, which are enum names, to lower case.
     private static String toLowerCase(MatchResult values) {
         return Matcher.quoteReplacement(values.group().toLowerCase(Locale.ROOT));
     }

@@ -3,7 +3,7 @@ package dev.weir.cli;
 
 import picocli.CommandLine.Option;
 
-/// The options `--dry-run` and `--yes` of a command that may delete records.
+/// The `--dry-run` and `--yes` options shared by commands that may delete records.
 final class ConfirmationOptions {
 
     @Option(names = "--dry-run", description = "Show what would be deleted, and change nothing.")
@@ -20,7 +20,8 @@ final class ConfirmationOptions {
         return isDryRun;
     }
 
-    /// Whether the deletion was confirmed on the command line. `--dry-run` takes precedence.
+    /// Returns whether the deletion was confirmed on the command line. `--dry-run` takes
+    /// precedence.
     boolean isConfirmed() {
         return isConfirmed && !isDryRun;
     }
@@ -28,7 +29,8 @@ final class ConfirmationOptions {
     /// Asks on the terminal whether to delete what was just shown.
     ///
     /// @throws CommandFailedException if there is no terminal, or the response is not `yes`
-    @SuppressWarnings("SystemConsoleNull") // it is null again without a terminal since Java 25
+    @SuppressWarnings(
+            "SystemConsoleNull") // since Java 25, it is null again when there is no terminal
     static void prompt(ClientCommand command) {
         command.out().flush();
         var console = System.console();

@@ -9,20 +9,21 @@ import dev.weir.metadata.config.ConfigUnit;
 import java.util.Optional;
 import java.util.function.Function;
 
-/// Runs a configuration change so that it deletes records only after they were shown and confirmed.
+/// Applies a configuration change from the CLI. If the change would delete records, such as a
+/// shorter retention, it first shows what would be deleted and requires confirmation.
 ///
-/// @param <T> the response to the change
+/// @param <T> the type of the response to the change
 /// @param change sends the change in the given mode
-/// @param planOf returns the deletion plan of a response
+/// @param planOf extracts the deletion plan from a response
 record ConfirmedConfigChange<T>(
         ClientCommand command,
         ConfirmationOptions confirmation,
         Function<AlterMode, T> change,
         Function<T, DeletionPlan> planOf) {
 
-    /// Makes the change and prints its plan, unless the output is JSON.
+    /// Applies the change and, unless the output is JSON, prints its deletion plan.
     ///
-    /// @return the response, or empty after a dry run, whose output is then complete
+    /// @return the response, or empty after a dry run, in which case all output has been printed
     /// @throws CommandFailedException if the deletion was not confirmed
     Optional<T> run() {
         if (confirmation.isConfirmed()) {

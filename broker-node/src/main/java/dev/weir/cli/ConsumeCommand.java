@@ -25,16 +25,17 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/// `weir consume`: records to standard output, and nothing else.
+/// The `weir consume` command, which writes a topic's records, and nothing else, to standard
+/// output.
 @Command(
         name = "consume",
         description = {
-            "Writes records to standard output, each as --format says. Follows the topic until"
-                    + " Ctrl-C.",
-            "Begins with records that come from now on, unless told otherwise.",
-            "With --group it goes on where the group got, a new group with the first record there"
-                    + " is. It shares the partitions with the group's other members, and commits"
-                    + " what it has written."
+            "Writes a topic's records to standard output in the given --format, and keeps waiting"
+                    + " for new records until Ctrl-C.",
+            "By default it starts at the end of the topic.",
+            "With --group it resumes from the group's committed offsets, or from the earliest"
+                    + " offset for a new group. It shares the partitions with the other members and"
+                    + " commits the records that it has written."
         },
         footer = {
             "",
@@ -53,7 +54,7 @@ final class ConsumeCommand extends ClientCommand {
 
     private static final int BUFFER_BYTES = 256 * 1024;
 
-    /// How long Ctrl-C waits for what was written to be committed.
+    /// How long shutdown waits for the written records to be committed.
     private static final long STOP_TIMEOUT_SECONDS = 5;
 
     @Parameters(paramLabel = "TOPIC")
@@ -63,70 +64,79 @@ final class ConsumeCommand extends ClientCommand {
 
     @ArgGroup private @Nullable PartitionSelection selection;
 
-    @Option(names = "--max-records", paramLabel = "N", description = "Ends after so many records.")
+    @Option(
+            names = "--max-records",
+            paramLabel = "N",
+            description = "Exit after this many records.")
     private long maxRecords = Long.MAX_VALUE;
 
     @Option(
             names = "--until-end",
             description =
-                    "Ends at the high watermark that each partition has when the command starts.")
+                    "Exit at the high watermark that each partition had when the command started.")
     private boolean untilEnd;
 
     @Option(
             names = "--skip-corrupt",
             description =
-                    "Goes past stored batches that are damaged: their records are not written, and"
-                            + " a group never gets them. Else the command ends there.")
+                    "Skip corrupt batches instead of failing. Their records are not written, and a"
+                            + " group moves past them.")
     private boolean skipCorrupt;
 
     @Option(
             names = "--format",
             paramLabel = "FORMAT",
             defaultValue = "%v\\n",
-            description = "How a record is written. Default: ${DEFAULT-VALUE}")
+            description = "The output format of each record. Default: ${DEFAULT-VALUE}")
     private String format = "%v\\n";
 
     private volatile @Nullable ConsumeRecordSource activeSource;
 
-    /// Which partitions; one of them.
+    /// The mutually exclusive options that select partitions.
     static final class PartitionSelection {
-        @Option(names = "--partition", paramLabel = "P", description = "Default: all.")
+        @Option(
+                names = "--partition",
+                paramLabel = "P",
+                description = "Consume only this partition. Default: all.")
         private @Nullable Integer partition;
 
         @Option(
                 names = "--group",
                 paramLabel = "G",
                 description =
-                        "As a member of this consumer group. --from-beginning, --from-latest,"
-                                + " --offset and --timestamp then are for partitions in which the"
-                                + " group has committed nothing.")
+                        "Consume as a member of this consumer group. --from-beginning,"
+                                + " --from-latest, --offset and --timestamp then apply only to"
+                                + " partitions without a committed offset.")
         private @Nullable String group;
     }
 
-    /// Where to begin; one of them.
+    /// The mutually exclusive options that select the start position.
     static final class StartOptions {
         @Option(
                 names = "--from-beginning",
-                description = "With the first record there is. Default with --group.")
+                description = "Start at the earliest offset. This is the default with --group.")
         private boolean fromBeginning;
 
         @Option(
                 names = "--from-latest",
-                description = "With what comes from now on. Default without --group.")
+                description =
+                        "Start at the end and consume only new records. This is the default without"
+                                + " --group.")
         private boolean fromLatest;
 
         @Option(
                 names = "--offset",
                 paramLabel = "N",
                 description =
-                        "At this offset of each partition; -N: with the last N records of each.")
+                        "Start at this offset in each partition. With -N, start with the last N"
+                                + " records of each.")
         private @Nullable Long offset;
 
         @Option(
                 names = "--timestamp",
                 paramLabel = "T",
                 description =
-                        "With the first record of each partition at or after T: "
+                        "Start at the first record of each partition at or after T: "
                                 + TimestampParser.SYNTAX_HELP)
         private @Nullable String timestamp;
     }
@@ -141,7 +151,7 @@ final class ConsumeCommand extends ClientCommand {
         var group = group();
         if (group != null && group.isBlank()) {
             throw new CommandFailedException(
-                    "--group has no name: give one, new or from 'weir group list'");
+                    "--group is empty: specify a new group name, or one from 'weir group list'");
         }
         var partitions =
                 PartitionArgumentResolver.partitions(
@@ -155,7 +165,7 @@ final class ConsumeCommand extends ClientCommand {
         var out = new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), BUFFER_BYTES);
         var config = ReaderConfig.DEFAULT.withSkipCorrupt(skipCorrupt);
         var selected = endOffsets == null ? partitions : endOffsets.keySet();
-        // Whoever follows a topic follows the partitions that it gets, too.
+        // Following a whole topic includes partitions that are added later.
         boolean isWholeTopic =
                 endOffsets == null && (selection == null || selection.partition == null);
         ConsumeRecordSource source;
@@ -170,7 +180,8 @@ final class ConsumeCommand extends ClientCommand {
             startOffsets.keySet().retainAll(selected);
             var reader = client.reader(config);
             if (isWholeTopic) {
-                // For the partitions that the topic gets: the others begin at their offsets.
+                // This applies to partitions added later. The existing ones start at their own
+                // offsets.
                 reader.assign(topic, StartPosition.LATEST);
             }
             source = new StartOffsetRecordSource(new PartitionRecordSource(reader), startOffsets);
@@ -201,14 +212,14 @@ final class ConsumeCommand extends ClientCommand {
             ClientException.CorruptBatch corrupt, @Nullable String group) {
         var partition = corrupt.partition();
         var cause =
-                "%s: the batch at offset %d is damaged: %s (%s)"
+                "%s: the batch at offset %d is corrupt: %s (%s)"
                         .formatted(partition, corrupt.offset(), corrupt.detail(), corrupt.reason());
         if (corrupt.nextOffset().isEmpty()) {
             return new CommandFailedException(
-                    cause + ": look at the disk with 'weir log verify'", corrupt);
+                    cause + ": check the files with 'weir log verify'", corrupt);
         }
         long next = corrupt.nextOffset().getAsLong();
-        var remedy = cause + ": --skip-corrupt goes on at " + next + " without its records";
+        var remedy = cause + ": --skip-corrupt skips its records and resumes at offset " + next;
         return new CommandFailedException(
                 group == null
                         ? remedy
@@ -224,12 +235,16 @@ final class ConsumeCommand extends ClientCommand {
 
     private void reportSkipped(long batches) {
         if (batches > 0) {
-            err().println("left out " + batches + " damaged batch(es): their records are missing");
+            err().println(
+                            "skipped "
+                                    + batches
+                                    + " corrupt batch(es): their records are missing from the"
+                                    + " output");
             err().flush();
         }
     }
 
-    /// Ctrl-C: the records that were read are written still, and a group hears of them.
+    /// Handles Ctrl-C: waits for the records already read to be written and, in a group, committed.
     private static void stop(RecordPrintLoop loop, CountDownLatch ended) {
         loop.stop();
         try {
@@ -253,7 +268,7 @@ final class ConsumeCommand extends ClientCommand {
     private StartPosition position() {
         var chosen = start;
         if (chosen == null) {
-            // A group is to miss nothing, like a consumer of any other client.
+            // A group must not miss records, consistent with the client's default for consumers.
             return group() == null ? StartPosition.LATEST : StartPosition.EARLIEST;
         }
         if (chosen.offset != null) {
@@ -273,7 +288,8 @@ final class ConsumeCommand extends ClientCommand {
         return selection == null ? null : selection.group;
     }
 
-    /// The first offset wanted of each partition; empty if that is for others to find out.
+    /// Returns the start offset of each partition for `--offset` without a group, otherwise an
+    /// empty map.
     private Map<TopicPartition, Long> startOffsets(
             WeirClient client, List<TopicPartition> partitions, StartPosition position) {
         if (!(position instanceof StartPosition.AtOffset(var offset))) {
@@ -287,14 +303,15 @@ final class ConsumeCommand extends ClientCommand {
         }
         if (offset < 0) {
             throw new CommandFailedException(
-                    "--offset %d counts from the end, which a group remembers no place by: 'weir group reset-offsets %s --topic %s --to-latest', and then --shift-by %d"
+                    "--offset %d is relative to the end, which is not supported with --group: run 'weir group reset-offsets %s --topic %s --to-latest', and then again with --shift-by %d"
                             .formatted(offset, group, topic, offset));
         }
         return Map.of();
     }
 
-    /// High watermarks of the partitions that have records from the start position to there. Where
-    /// a group begins only its coordinator knows: then of all that have records.
+    /// Returns the high watermarks of the partitions that have records after the start position.
+    /// Only the coordinator knows where a group starts, so for a group this includes every
+    /// non-empty partition.
     private Map<TopicPartition, Long> pendingEndOffsets(
             WeirClient client,
             List<TopicPartition> partitions,

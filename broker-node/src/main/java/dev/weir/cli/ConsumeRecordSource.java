@@ -10,32 +10,37 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Where `weir consume` has its records from. One thread at a time, but for [#wakeup].
+/// The source of the records that `weir consume` prints: manually assigned partitions or a consumer
+/// group member.
+///
+/// Not thread-safe, except for [#wakeup] and [#waitingFor].
 interface ConsumeRecordSource extends AutoCloseable {
 
-    /// The next records. What earlier polls returned is written to the output by now.
+    /// Returns the next records. The caller must have written the records of earlier polls to the
+    /// output.
     ///
-    /// @return in offset order, one partition; empty if none came in time
+    /// @return records of one partition in offset order, or an empty list on timeout
     List<ConsumerRecord> poll(Duration timeout) throws IOException;
 
-    /// Nothing of a partition is wanted any more, from this offset on.
+    /// Stops consuming a partition. Records from `offset` on count as not consumed.
     void stop(TopicPartition partition, long offset);
 
-    /// Takes out the partitions of which everything below the given offset has been read.
+    /// Removes from `endOffsets` the partitions that have been read up to their end offset
+    /// (exclusive).
     void removeCompleted(Map<TopicPartition, Long> endOffsets);
 
-    /// Why there may be no records for long. Any thread.
+    /// Returns the reason why no records may arrive for a long time, if there is one. Thread-safe.
     default Optional<WaitReporter.Cause> waitingFor() {
         return Optional.empty();
     }
 
-    /// Ends a poll that waits for records, or the next one that would. Any thread.
+    /// Interrupts the current blocking poll, or the next one. Thread-safe.
     void wakeup();
 
-    /// Damaged batches that were left out so far.
+    /// Returns the number of corrupt batches skipped so far.
     long skippedBatches();
 
-    /// Everything that polls returned, and that was wanted, is written.
+    /// Signals that all polled records, except those excluded by [#stop], have been written.
     void finish() throws IOException;
 
     @Override

@@ -11,12 +11,13 @@ import picocli.CommandLine.Parameters;
 
 import java.util.List;
 
-/// `weir broker delete-orphans`: lists and deletes a node's orphaned partitions.
+/// The `weir broker delete-orphans` command, which lists and deletes a node's orphaned partitions:
+/// directories left over from cluster metadata that was reformatted or rolled back.
 @Command(
         name = "delete-orphans",
         description = {
-            "Deletes partition directories of a running node that belong to earlier metadata, which"
-                    + " was reformatted or rolled back. This cannot be undone.",
+            "Deletes a running node's orphaned partition directories, which are left over from"
+                    + " metadata that was reformatted or rolled back. This cannot be undone.",
             "To keep the records, copy them into a topic with 'weir log restore' first."
         },
         footer = {

@@ -22,14 +22,15 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 
-/// `weir topic delete-records`.
+/// The `weir topic delete-records` command, which deletes the records before an offset or timestamp
+/// by advancing the log start offset.
 @Command(
         name = "delete-records",
         description = {
-            "Deletes the oldest records of a topic. There is no way back.",
-            "They are gone for readers when the command ends; their files go a little later, once"
-                    + " everything in them is deleted.",
-            "Shows for each partition where it begins now, and how many records went."
+            "Deletes the oldest records of a topic. This cannot be undone.",
+            "The records are unreadable when the command returns. A segment file is removed shortly"
+                    + " after all of its records have been deleted.",
+            "Shows the new log start offset and the number of deleted records for each partition."
         },
         footer = {
             "",
@@ -47,25 +48,29 @@ final class DeleteRecordsCommand extends ClientCommand {
     @ArgGroup(multiplicity = "1")
     private BeforeOptions before = new BeforeOptions();
 
-    @Option(names = "--partition", paramLabel = "P", description = "Default: all.")
+    @Option(
+            names = "--partition",
+            paramLabel = "P",
+            description = "Delete only from this partition. Default: all.")
     private @Nullable Integer partition;
 
-    @Option(names = "--dry-run", description = "Shows what would go, and deletes nothing.")
+    @Option(names = "--dry-run", description = "Show what would be deleted, and delete nothing.")
     private boolean dryRun;
 
-    /// Where the records begin that stay; one of them.
+    /// The mutually exclusive options that select the first record to keep.
     static final class BeforeOptions {
         @Option(
                 names = "--before",
                 paramLabel = "OFFSET",
-                description = "Those below this offset; -1: all that are committed.")
+                description =
+                        "Delete the records below this offset. -1 deletes all committed records.")
         private long offset = -1;
 
         @Option(
                 names = "--before-timestamp",
                 paramLabel = "T",
                 description =
-                        "Those before the first record at or after T: "
+                        "Delete the records before the first one at or after T: "
                                 + TimestampParser.SYNTAX_HELP)
         private @Nullable String timestamp;
 
@@ -144,7 +149,9 @@ final class DeleteRecordsCommand extends ClientCommand {
         }
     }
 
-    /// @param logs the partitions as they were before
+    /// Prints the results.
+    ///
+    /// @param logs the state of the partitions before the deletion
     private void report(
             List<DeletedRecords> deleted, Map<Integer, TopicDescription.Partition> logs) {
         if (isJsonOutput()) {
@@ -166,8 +173,8 @@ final class DeleteRecordsCommand extends ClientCommand {
         table.print(out());
     }
 
-    /// How many offsets went: of a compacted topic's records, some had gone before. Empty when the
-    /// partition's leader did not say where it began.
+    /// Returns the number of offsets deleted, which for a compacted topic may exceed the number of
+    /// records. Empty if the leader did not report the previous log start offset.
     private static OptionalLong records(
             DeletedRecords deleted, Map<Integer, TopicDescription.Partition> logs) {
         var log = logs.get(deleted.partition().partition());

@@ -26,14 +26,15 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/// The directory of a development cluster on this machine: a `node-N` for each node, with its
-/// `weir.properties`, its `data` and its `server.log`.
+/// Creates and manages the directory of a local development cluster. Each node has a subdirectory
+/// `node-N` with its `weir.properties`, `data` and `server.log`.
 final class DevClusterDirectory {
 
-    /// Most nodes of one: beyond it the ports of one kind would reach those of the next.
+    /// The maximum number of nodes. With more, the port ranges of different listeners would
+    /// overlap.
     static final int MAX_NODES = 99;
 
-    /// Largest base port whose ports all exist.
+    /// The largest base port for which all derived ports are valid.
     static final int MAX_BASE_PORT = 65_535 - 400 - MAX_NODES;
 
     private static final int PORT_KINDS = 5;
@@ -43,21 +44,23 @@ final class DevClusterDirectory {
 
     private DevClusterDirectory() {}
 
-    /// As the other, without settings of one's own.
+    /// Prepares a cluster directory without extra settings.
     static List<Path> prepare(
             Path directory, @Nullable Integer nodes, int defaultNodes, int basePort) {
         return prepare(directory, nodes, defaultNodes, basePort, Map.of());
     }
 
-    /// The configuration files of all nodes, by node id; made and formatted when the directory has
-    /// none yet. An existing one keeps its nodes, its ports and its data.
+    /// Returns the nodes' configuration files in node id order, first creating and formatting the
+    /// nodes if the directory has none. An existing cluster keeps its nodes, ports and data.
     ///
-    /// @param nodes how many; null: what an existing directory has, `nodesOfNew` in a new one
-    /// @param basePort the first node's client port, the next nodes' follow; the quorum's ports
-    ///   begin 101 above, the internal ones 201, the metrics' 301, the consoles' 401; 0 takes free
+    /// @param nodes the number of nodes; null to use the existing number, or `defaultNodes` for a
+    ///   new cluster
+    /// @param basePort the first node's client port, incremented for each further node. The quorum,
+    ///   internal, metrics and console ports start 101, 201, 301 and 401 above it. 0 selects free
     ///   ports
-    /// @param settings for all nodes of a new cluster, by their keys in a configuration file
-    /// @throws CommandFailedException the directory has another number of nodes, or is half made
+    /// @param settings configuration keys and values for all nodes of a new cluster
+    /// @throws CommandFailedException if the existing cluster has a different number of nodes or is
+    ///   incomplete, or if `settings` are given for it
     static List<Path> prepare(
             Path directory,
             @Nullable Integer nodes,
@@ -72,12 +75,12 @@ final class DevClusterDirectory {
             }
             if (nodes != null && nodes != existing.size()) {
                 throw new CommandFailedException(
-                        "%s is a cluster of %d: leave out --nodes, or name another directory"
+                        "%s contains a cluster of %d node(s): omit --nodes, or use another directory"
                                 .formatted(root, existing.size()));
             }
             if (!settings.isEmpty()) {
                 throw new CommandFailedException(
-                        "%s has its configuration: change node-*/%s, or name another directory"
+                        "%s is already configured: edit node-*/%s, or use another directory"
                                 .formatted(root, CONFIG_NAME));
             }
             return existing;
@@ -93,7 +96,7 @@ final class DevClusterDirectory {
             if (Files.exists(config)) {
                 if (configs.size() != id - 1) {
                     throw new CommandFailedException(
-                            "%s has a node %d and no node %d: name another directory"
+                            "%s contains node %d but not node %d: use another directory"
                                     .formatted(root, id, configs.size() + 1));
                 }
                 configs.add(config);
@@ -102,8 +105,9 @@ final class DevClusterDirectory {
         return configs;
     }
 
-    /// The first node's file appears last, and only when all nodes are complete, so that a broken
-    /// start is begun anew.
+    /// Creates and formats all nodes. The first node's configuration file is put in place last,
+    /// when all nodes are complete, so that an interrupted creation is not mistaken for a finished
+    /// cluster.
     private static List<Path> create(
             Path root, int nodes, int basePort, Map<String, String> settings) throws IOException {
         var ports = basePort == 0 ? freePorts(nodes) : portsFrom(basePort, nodes);
@@ -151,7 +155,7 @@ final class DevClusterDirectory {
 
     private static String configText(int id, NodePorts ports) {
         return """
-        # Written by 'weir dev'. docs/configuration.md lists every key.
+        # Written by 'weir dev'. docs/reference/configuration.md lists every key.
         node.id=%d
         data.dir=data
         listen.address=127.0.0.1:%d
@@ -169,7 +173,7 @@ final class DevClusterDirectory {
                         ports.console());
     }
 
-    /// Where a node listens.
+    /// The ports of one node.
     private record NodePorts(int client, int quorum, int internal, int metrics, int console) {}
 
     private static List<NodePorts> portsFrom(int basePort, int nodes) {
@@ -210,7 +214,9 @@ final class DevClusterDirectory {
         }
     }
 
-    /// @throws CommandFailedException when another process listens where the node would
+    /// Checks that the node's ports can be bound.
+    ///
+    /// @throws CommandFailedException if one is in use
     static void checkPortsAreFree(BrokerConfig config) {
         var addresses = new ArrayList<HostPort>();
         addresses.add(config.listenAddress());
@@ -228,21 +234,21 @@ final class DevClusterDirectory {
             } catch (IOException e) {
                 throw new CommandFailedException(
                         address
-                                + " is in use: stop what listens there, or choose other ports with"
-                                + " --base-port and a new --dir",
+                                + " is in use: stop the process that listens there, or choose other"
+                                + " ports with --base-port and a new --dir",
                         e);
             }
         }
     }
 
-    /// Deletes a directory tree; what cannot be deleted stays.
+    /// Deletes a directory tree, ignoring failures.
     static void delete(Path directory) {
         try (var paths = Files.walk(directory)) {
             for (var path : paths.sorted(Comparator.reverseOrder()).collect(Collectors.toList())) {
                 Files.deleteIfExists(path);
             }
         } catch (IOException | UncheckedIOException e) {
-            // A temporary directory that stays is no reason for a command to fail.
+            // A leftover temporary directory must not fail the command.
         }
     }
 

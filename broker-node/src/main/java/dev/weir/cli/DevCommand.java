@@ -20,25 +20,24 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 
-/// `weir dev`: a cluster of real processes on this machine.
+/// The `weir dev` command, which runs a local development cluster with one process per node.
 @Command(
         name = "dev",
         mixinStandardHelpOptions = true,
         description = {
-            "Runs a cluster of real processes on this machine until it gets SIGTERM or Ctrl-C.",
-            "The last line on standard output, printed when the cluster serves, is JSON:",
+            "Runs a local cluster, one process per node, until SIGTERM or Ctrl-C.",
+            "When the cluster is ready, the last line on standard output is JSON:",
             "  {\"ready\":true,\"bootstrap\":..,\"nodes\":[NODE..]}",
             "  NODE is {\"id\":..,\"pid\":..,\"address\":..,\"console\":..,\"dataDir\":..,"
                     + "\"config\":..}",
-            "A node that ends is reported and not restarted: start it with 'weir server --config"
-                    + " FILE' on the file that the line names."
+            "A node that exits is reported but not restarted. Restart it with 'weir server --config"
+                    + " FILE', using the file named in the report."
         },
         footer = {
             "",
             "Examples:",
-            "  weir dev                                    data is gone when it stops",
-            "  weir dev --dir ./weir-data                  an existing directory starts again with"
-                    + " its data",
+            "  weir dev                                    data is deleted on exit",
+            "  weir dev --dir ./weir-data                  data is kept across restarts",
             "  weir dev --dir ./other --base-port 9900     a second cluster beside the first"
         })
 final class DevCommand implements Callable<Integer> {
@@ -48,13 +47,15 @@ final class DevCommand implements Callable<Integer> {
     @Option(
             names = "--nodes",
             paramLabel = "N",
-            description = "How many nodes. Default: 3, or as many as an existing directory has.")
+            description =
+                    "The number of nodes. Default: 3, or the number in an existing directory.")
     private @Nullable Integer nodes;
 
     @Option(
             names = "--dir",
             paramLabel = "DIR",
-            description = "Where configuration and data are. Default: a temporary directory.")
+            description =
+                    "The directory for configuration and data. Default: a temporary directory.")
     private @Nullable Path directory;
 
     @Option(
@@ -62,18 +63,18 @@ final class DevCommand implements Callable<Integer> {
             paramLabel = "PORT",
             defaultValue = "9400",
             description =
-                    "The first node's client port, the next nodes' follow; the quorum's ports begin"
-                        + " 101 above it, the internal ones 201, the metrics' 301, the consoles'"
-                        + " 401. 0 takes free ports. Default: ${DEFAULT-VALUE}. An existing"
-                        + " directory keeps its ports.")
+                    "The first node's client port, incremented for each further node. The quorum,"
+                        + " internal, metrics and console ports start 101, 201, 301 and 401 above"
+                        + " it. 0 selects free ports. An existing directory keeps its ports."
+                        + " Default: ${DEFAULT-VALUE}.")
     private int basePort;
 
     @Option(
             names = "--config",
             paramLabel = "KEY=VALUE",
             description =
-                    "A setting of all nodes of a new cluster: docs/configuration.md lists them. May"
-                            + " be repeated.")
+                    "Set a configuration key on all nodes of a new cluster; see"
+                            + " docs/reference/configuration.md. May be repeated.")
     private Map<String, String> settings = Map.of();
 
     @Spec
@@ -115,7 +116,7 @@ final class DevCommand implements Callable<Integer> {
         cluster.start(err);
         for (var id : cluster.ids()) {
             reportExit(id, cluster.node(id), err);
-            err.printf("node %d serves at %s%n", id, cluster.address(id));
+            err.printf("node %d is listening at %s%n", id, cluster.address(id));
         }
         var console = LocalCluster.console(cluster.settings(cluster.ids().getFirst()));
         if (console != null) {
@@ -127,13 +128,13 @@ final class DevCommand implements Callable<Integer> {
         }
         err.printf(
                 isTemporary
-                        ? "files are in %s until it stops: --dir DIR keeps them%nstop with"
-                                + " Ctrl-C%n"
+                        ? "files are in %s and are deleted on exit; use --dir DIR to keep"
+                                + " them%nstop with Ctrl-C%n"
                         : "files are in %s%nstop with Ctrl-C%n",
                 home);
         err.flush();
         printReady(cluster);
-        // Nothing ends the command but a signal: a node that was killed may be started by hand.
+        // Run until a signal arrives, because the user may restart a killed node by hand.
         new CountDownLatch(1).await();
         return 0;
     }
@@ -171,7 +172,7 @@ final class DevCommand implements Callable<Integer> {
                                         return;
                                     }
                                     err.printf(
-                                            "node %d (pid %d) ended with code %d and is not"
+                                            "node %d (pid %d) exited with code %d and is not"
                                                 + " restarted; start it with: weir server --config"
                                                 + " %s%n",
                                             id, node.pid(), code, node.config());
@@ -179,7 +180,7 @@ final class DevCommand implements Callable<Integer> {
                                 });
     }
 
-    /// Runs while the process ends. The exit code of a stop that worked is 0.
+    /// Stops the cluster from the shutdown hook. The exit code is 0 after a clean stop.
     private void stop(LocalCluster cluster, @Nullable Path temporary) {
         isStopping = true;
         var running = cluster.ids().stream().filter(cluster::isRunning).toList();

@@ -21,17 +21,19 @@ import java.util.Locale;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 
-/// `weir discard-history`: resolves diverged metadata logs in favor of the other nodes (ADR 0024).
+/// The `weir discard-history` command, which resolves diverged metadata logs by quarantining a
+/// stopped node's metadata log and replicas, so that it copies both from the other nodes (ADR
+/// 0024).
 @Command(
         name = "discard-history",
         mixinStandardHelpOptions = true,
         description = {
-            "Sets aside a stopped node's metadata log and replicas, so that it takes both from the"
-                    + " other nodes. For a cluster whose metadata logs have diverged.",
-            "Run it on every node whose history is to be given up; 'Metadata logs have diverged' in"
-                    + " docs/runbook.md has the steps. The files move to a subdirectory"
-                    + " discarded-TIME of each directory, and nothing is deleted. Records that no"
-                    + " other node has are no longer served.",
+            "Quarantines a stopped node's metadata log and replicas, so that it copies both from"
+                    + " the other nodes. Use it when the cluster's metadata logs have diverged.",
+            "Run it on every node whose history is to be discarded; see 'Metadata logs have"
+                + " diverged' in docs/guides/runbook.md. The files are moved to a subdirectory"
+                + " discarded-TIME of each directory, and nothing is deleted. Records that no other"
+                + " node has are no longer served.",
             "At least one voter must keep its history. Otherwise the cluster does not start until"
                     + " the files of one voter are moved back.",
             "Without --execute it only shows what it would move."
@@ -39,9 +41,9 @@ import java.util.concurrent.Callable;
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {
             "0:The files were listed or moved.",
-            "1:The node is running, a directory is missing or is another node's, or quorum.voters"
-                    + " does not list this node and another.",
-            "2:The command line is wrong."
+            "1:The node is running, a directory is missing or belongs to another node, or"
+                    + " quorum.voters does not list this node and at least one other.",
+            "2:The arguments are invalid."
         },
         footer = {
             "",
@@ -101,8 +103,9 @@ final class DiscardHistoryCommand implements Callable<Integer> {
         return 0;
     }
 
-    /// A voter without a log knows the quorum only from `quorum.voters`. Alone there, it would
-    /// elect itself and start an empty cluster. Not listed there, it could not vote.
+    /// Checks `quorum.voters`, which is the only source of the quorum for a voter without a log. If
+    /// listed alone, the node would elect itself and start an empty cluster. If not listed, it
+    /// could not vote.
     private static void requireListedVoters(BrokerConfig config, UUID directoryId) {
         var voters = config.quorumVoters();
         boolean isListed =

@@ -6,9 +6,10 @@ import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.io.OutputStream;
 
-/// Remembers why it could not be written: a `PrintWriter` only knows that something went wrong.
+/// An output stream wrapper that records the first write failure, because `PrintWriter` swallows
+/// exceptions and reports only that an error occurred.
 ///
-/// **Threading:** any thread.
+/// [#failure] may be called from any thread.
 final class ErrorRecordingOutputStream extends OutputStream {
 
     private final OutputStream target;
@@ -18,7 +19,7 @@ final class ErrorRecordingOutputStream extends OutputStream {
         this.target = target;
     }
 
-    /// The first failure; null while there was none.
+    /// Returns the first failure, or null if there was none.
     @Nullable IOException failure() {
         return failure;
     }

@@ -5,19 +5,20 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.ByteArrayOutputStream;
 
-/// Bytes as options write them: UTF-8, and `\n`, `\t`, `\r`, `\0`, `\\`, `\xHH`. A shell passes
-/// `'\t'` on as two characters, a backslash and a t; here they become the tab. Stateless.
+/// Converts between option text and bytes, using UTF-8 and the escapes `\n`, `\t`, `\r`, `\0`, `\\`
+/// and `\xHH`. For example, a shell passes `'\t'` as two characters, which this class turns into a
+/// tab. Stateless.
 final class EscapeSequences {
 
-    /// For the descriptions of options.
+    /// The list of escapes, for help and error texts.
     static final String SYNTAX_HELP = "\\n \\t \\r \\0 \\\\ or \\xHH";
 
     private EscapeSequences() {}
 
-    /// The bytes that a text stands for.
+    /// Returns the bytes that `text` denotes.
     ///
-    /// @param option which it is the value of
-    /// @throws CommandFailedException when an escape is unknown
+    /// @param option the option's name, for error messages
+    /// @throws CommandFailedException if an escape is invalid
     static byte[] unescape(String option, String text) {
         var bytes = new ByteArrayOutputStream();
         var index = 0;
@@ -33,7 +34,7 @@ final class EscapeSequences {
         return bytes.toByteArray();
     }
 
-    /// The same the other way round, for a message.
+    /// Returns `bytes` as escaped text, for messages.
     static String escape(byte[] bytes) {
         return new String(bytes, UTF_8)
                 .replace("\\", "\\\\")
@@ -43,10 +44,10 @@ final class EscapeSequences {
                 .replace("\0", "\\0");
     }
 
-    /// Writes what an escape stands for.
+    /// Parses one escape and appends its byte to `bytes`.
     ///
-    /// @param index behind the backslash
-    /// @return where the text goes on
+    /// @param index the position after the backslash
+    /// @return the position after the escape
     static int read(String option, String text, int index, ByteArrayOutputStream bytes) {
         var letter = index < text.length() ? text.charAt(index) : ' ';
         switch (letter) {

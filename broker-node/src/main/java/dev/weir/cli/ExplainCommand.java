@@ -13,13 +13,14 @@ import picocli.CommandLine.Spec;
 import java.util.List;
 import java.util.concurrent.Callable;
 
-/// `weir explain`: why something is as it is, and what to do.
+/// The `weir explain` command group, which diagnoses the cluster, a partition, a record or a
+/// consumer group and suggests remedies.
 @Command(
         name = "explain",
         mixinStandardHelpOptions = true,
         description =
-                "Says whether all is well, and why a partition, a record or a consumer group is as"
-                        + " it is: unavailable, behind, not visible.")
+                "Diagnoses the cluster, a partition, a record or a consumer group: why it is"
+                        + " unavailable, lagging or not visible, and what to do.")
 final class ExplainCommand implements Callable<Integer>, Subcommand.Group {
 
     @Spec
@@ -45,9 +46,9 @@ final class ExplainCommand implements Callable<Integer>, Subcommand.Group {
     @Command(
             name = "cluster",
             description = {
-                "Says whether all is well in the whole cluster, and if not, what is wrong, who has"
-                        + " to act and what mends itself.",
-                "The console's first page says the same."
+                "Shows whether the cluster is healthy and, if not, lists each problem and whether"
+                        + " it requires action or resolves automatically.",
+                "The console's overview page shows the same findings."
             },
             footer = {
                 "",
@@ -67,12 +68,15 @@ final class ExplainCommand implements Callable<Integer>, Subcommand.Group {
         }
     }
 
-    /// What both commands name.
+    /// The base class of the subcommands that take a topic and a partition.
     abstract static class AbstractPartitionCommand extends ClientCommand {
         @Parameters(index = "0", paramLabel = "TOPIC")
         private String topic = "";
 
-        @Parameters(index = "1", paramLabel = "PARTITION", description = "Its number, from 0.")
+        @Parameters(
+                index = "1",
+                paramLabel = "PARTITION",
+                description = "The partition number, starting at 0.")
         private int partition;
 
         final TopicPartition partition() {
@@ -87,8 +91,8 @@ final class ExplainCommand implements Callable<Integer>, Subcommand.Group {
     @Command(
             name = "partition",
             description = {
-                "Says who leads a partition, who is not in sync and why, what writes and reads wait"
-                        + " for, which setting decided it, and what to do.",
+                "Shows a partition's leader, which replicas are out of sync and why, what writes"
+                        + " and reads are waiting for, the relevant settings, and what to do.",
             },
             footer = {
                 "",
@@ -112,8 +116,9 @@ final class ExplainCommand implements Callable<Integer>, Subcommand.Group {
     @Command(
             name = "record",
             description =
-                    "Says what became of an offset: readable, not committed yet and for whom it"
-                            + " waits, removed, compacted, never written.",
+                    "Shows the state of the record at an offset: readable, not yet committed (and"
+                            + " which replicas it is waiting for), deleted, compacted or never"
+                            + " written.",
             footer = {
                 "",
                 "Examples:",
@@ -142,8 +147,9 @@ final class ExplainCommand implements Callable<Integer>, Subcommand.Group {
     @Command(
             name = "group",
             description =
-                    "Says why a consumer group does not read, is behind or does not settle: who is"
-                            + " missing, who is waited for and until when, what is unread.",
+                    "Shows why a consumer group is not consuming, is lagging or is still"
+                        + " rebalancing: which members are missing, which are being waited for and"
+                        + " until when, and the lag.",
             footer = {
                 "",
                 "Examples:",

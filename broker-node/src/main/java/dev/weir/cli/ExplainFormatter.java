@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/// Explanations in lines for people.
+/// Formats the responses of `weir explain` as lines of human-readable text.
 final class ExplainFormatter {
 
     private ExplainFormatter() {}
@@ -28,14 +28,14 @@ final class ExplainFormatter {
         for (var finding : response.getFindingsList()) {
             lines.add("");
             lines.add(
-                    (finding.getActionRequired() ? "needs you: " : "mends itself: ")
+                    (finding.getActionRequired() ? "action required: " : "resolves automatically: ")
                             + finding.getTitle()
                             + (finding.getSinceMs() > 0
                                     ? ", since " + Instant.ofEpochMilli(finding.getSinceMs())
                                     : ""));
             lines.add("  " + finding.getDetail());
             if (!finding.getCommand().isEmpty()) {
-                lines.add("  more: " + finding.getCommand());
+                lines.add("  details: " + finding.getCommand());
             }
         }
         return lines;
@@ -47,7 +47,7 @@ final class ExplainFormatter {
         response.getFindingsList().forEach(finding -> add(finding, lines));
         if (response.getReplicasCount() > 0) {
             lines.add("");
-            lines.add("NODE  IN SYNC     LOG END     ON DISK  BEHIND");
+            lines.add("NODE  IN SYNC     LOG END     ON DISK  TIME LAG");
         }
         for (var replica : response.getReplicasList()) {
             boolean isInSync = response.getPartition().getIsrList().contains(replica.getNodeId());
@@ -70,7 +70,7 @@ final class ExplainFormatter {
         lines.add(partition + ": " + state(response.getPartition()));
         response.getFindingsList().forEach(finding -> add(finding, lines));
         if (response.hasTimestampMs()) {
-            lines.add("record: time " + Instant.ofEpochMilli(response.getTimestampMs()));
+            lines.add("record: timestamp " + Instant.ofEpochMilli(response.getTimestampMs()));
         }
         if (response.hasBatch()) {
             lines.add(batch(response.getBatch()));
@@ -97,10 +97,10 @@ final class ExplainFormatter {
 
     private static String state(PartitionDescription partition) {
         var leader =
-                partition.hasLeader() ? "node " + partition.getLeader() + " leads" : "nobody leads";
+                partition.hasLeader() ? "node " + partition.getLeader() + " leads" : "no leader";
         var log =
                 partition.hasHighWatermark()
-                        ? ", readable from offset %d to below %d"
+                        ? ", log start offset %d, high watermark %d"
                                 .formatted(
                                         partition.getLogStartOffset(), partition.getHighWatermark())
                         : "";
@@ -123,14 +123,14 @@ final class ExplainFormatter {
         lines.add("");
         lines.add(name(finding.getCode(), "FINDING_CODE_") + ": " + finding.getCause());
         if (!finding.getAdvice().isEmpty()) {
-            lines.add("  do: " + finding.getAdvice());
+            lines.add("  remedy: " + finding.getAdvice());
         }
         if (!finding.getCommand().isEmpty()) {
             lines.add("  $ " + finding.getCommand());
         }
     }
 
-    /// The name of a value without that of its type.
+    /// Returns the name of a protobuf enum value without its type prefix.
     private static String name(Enum<?> value, String prefix) {
         return value.name().startsWith(prefix)
                 ? value.name().substring(prefix.length())

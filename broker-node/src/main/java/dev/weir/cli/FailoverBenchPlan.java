@@ -7,24 +7,23 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.SortedSet;
 
-/// Which partition is written to and which node fails.
+/// The plan for one run of the failover benchmark: the partition to write to and the node to fail.
 ///
-/// @param partition the one that is measured
-/// @param leader who leads it before
-/// @param node who fails
+/// @param leader the id of the partition's leader before the failure
+/// @param node the id of the node to fail
 record FailoverBenchPlan(int partition, int leader, int node) {
 
-    /// Who fails, and how.
+    /// The role of the node to fail, and the kind of failure.
     enum Victim {
-        /// kill -9 of a leader that is not the active controller.
+        /// Kills (SIGKILL) a leader that is not the active controller.
         LEADER("leader"),
-        /// kill -9 of a leader that is the active controller too.
+        /// Kills a leader that is also the active controller.
         LEADER_AND_CONTROLLER("leader+controller"),
-        /// kill -9 of a node that only follows in the measured partition.
+        /// Kills a follower of the measured partition.
         FOLLOWER("follower"),
-        /// SIGSTOP of a leader that is not the active controller: it hangs.
+        /// Pauses (SIGSTOP) a leader that is not the active controller, simulating a hang.
         STOP("stop"),
-        /// SIGTERM of a leader that is not the active controller: it leaves in good order.
+        /// Gracefully shuts down (SIGTERM) a leader that is not the active controller.
         PLANNED("planned");
 
         private final String label;
@@ -33,22 +32,20 @@ record FailoverBenchPlan(int partition, int leader, int node) {
             this.label = label;
         }
 
-        /// As on the command line.
+        /// Returns the name used on the command line.
         @Override
         public String toString() {
             return label;
         }
     }
 
-    /// One partition.
-    ///
-    /// @param isr the in-sync replicas
+    /// The leader and ISR of a candidate partition.
     record PartitionInfo(int partition, OptionalInt leader, SortedSet<Integer> isr) {}
 
-    /// The first partition that fits.
+    /// Returns a plan for the first partition that suits `victim`.
     ///
     /// @param controller the active controller's node id
-    /// @return null: no partition's leader is as the victim wants it
+    /// @return null if no partition is suitable
     static @Nullable FailoverBenchPlan choose(
             Victim victim, int controller, List<PartitionInfo> partitions) {
         for (var info : partitions) {

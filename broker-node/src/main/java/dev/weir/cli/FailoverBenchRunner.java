@@ -19,19 +19,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/// Failures of nodes of one cluster under a steady load, one after the other.
+/// Executes the runs of the failover benchmark. Each run fails one node of a local cluster under a
+/// steady produce load, brings it back, and verifies the stored records.
 ///
-/// **Threading:** one thread.
+/// Not thread-safe.
 final class FailoverBenchRunner {
 
-    /// What a run showed.
+    /// The result of one run.
     ///
-    /// @param node who failed
-    /// @param leaderAfter who led the measured partition afterwards
-    /// @param failoverNs from the failure to the end of the longest gap between acknowledgements
-    /// @param acknowledged records
-    /// @param stored records that are there, each counted once
-    /// @param recoveryNs from the start of the victim until every in-sync set was full
+    /// @param node the id of the failed node
+    /// @param leaderAfter the id of the measured partition's leader after the failure
+    /// @param failoverNs the time from the failure to the end of the longest gap between
+    ///   acknowledgements
+    /// @param acknowledged the number of acknowledged records
+    /// @param stored the number of distinct records found in the partition
+    /// @param recoveryNs the time from restarting the failed node until every ISR was complete
     record Result(
             int node,
             int leaderAfter,
@@ -48,7 +50,8 @@ final class FailoverBenchRunner {
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final Duration POLL_TIMEOUT = Duration.ofSeconds(30);
 
-    /// So long acknowledgements flow before a failure, and are watched after it.
+    /// How long the load runs before a failure. [#OBSERVATION_NS] is how long it is observed
+    /// afterwards.
     private static final long STEADY_NS = TimeUnit.SECONDS.toNanos(2);
 
     private static final long OBSERVATION_NS = TimeUnit.SECONDS.toNanos(3);
@@ -76,10 +79,10 @@ final class FailoverBenchRunner {
         this.durability = durability;
     }
 
-    /// One failure, from a healthy cluster to a healthy cluster.
+    /// Performs one run, starting and ending with a healthy cluster.
     ///
-    /// @throws CommandFailedException when it cannot be brought about, or the cluster does not come
-    ///   back
+    /// @throws CommandFailedException if the failure cannot be injected or the cluster does not
+    ///   recover
     Result run() {
         var plan = plan();
         var partition = new TopicPartition(topic, plan.partition());
@@ -115,7 +118,9 @@ final class FailoverBenchRunner {
                     plan.node(),
                     leaderAfter,
                     failover.orElseThrow(
-                            () -> new CommandFailedException("no acknowledgement came")),
+                            () ->
+                                    new CommandFailedException(
+                                            "no acknowledgement was received after the failure")),
                     load.acknowledged().size(),
                     verifier.distinct(),
                     verifier.lost(),
@@ -125,12 +130,12 @@ final class FailoverBenchRunner {
         }
     }
 
-    /// Finds a partition whose leader is as the victim wants it; makes topics until one has it.
+    /// Finds a partition that suits the victim type, creating more topics until there is one.
     private FailoverBenchPlan plan() {
         while (true) {
             if (!topic.isEmpty()) {
                 awaitInSync();
-                // Else the leaders gather on the nodes that did not fail.
+                // Otherwise leadership accumulates on the nodes that did not fail.
                 var _ = client.admin().electLeaders(topic, List.of(), false);
                 awaitInSync();
                 var plan = FailoverBenchPlan.choose(victim, controller(), partitionInfos());
@@ -140,7 +145,7 @@ final class FailoverBenchRunner {
             }
             if (topics == MAX_TOPICS) {
                 throw new CommandFailedException(
-                        "no partition of %d topics has a leader as '%s' wants it: try again"
+                        "no partition of %d topics has a suitable leader for --victim %s: try again"
                                 .formatted(MAX_TOPICS, victim));
             }
             topics++;
@@ -179,7 +184,7 @@ final class FailoverBenchRunner {
     private void awaitInSync() {
         cluster.awaitServing(client, TIMEOUT);
         await(
-                "full in-sync sets",
+                "all replicas to be in sync",
                 () ->
                         describe().stream()
                                 .allMatch(
@@ -227,7 +232,8 @@ final class FailoverBenchRunner {
                 var records = reader.poll(POLL_TIMEOUT);
                 if (records.isEmpty()) {
                     throw new CommandFailedException(
-                            "no record came after offset %d of %d".formatted(next - 1, end));
+                            "timed out reading after offset %d; the end offset is %d"
+                                    .formatted(next - 1, end));
                 }
                 for (var fetched : records) {
                     verifier.read(fetched.offset(), FixedRateProducer.numberOf(fetched));
@@ -243,14 +249,15 @@ final class FailoverBenchRunner {
         while (!evaluate(condition)) {
             if (System.nanoTime() - deadlineNs > 0) {
                 throw new CommandFailedException(
-                        "no %s after %d s: see server.log in the directories of the nodes"
+                        "timed out waiting for %s after %d s: see server.log in the nodes' directories"
                                 .formatted(description, TIMEOUT.toSeconds()));
             }
             LockSupport.parkNanos(POLL_NS);
         }
     }
 
-    /// While a cluster heals, a question may go unanswered.
+    /// Evaluates `condition`, treating retriable errors as false because requests can fail while
+    /// the cluster recovers.
     private static boolean evaluate(BooleanSupplier condition) {
         try {
             return condition.getAsBoolean();

@@ -20,10 +20,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 
-/// A producer that sends numbered records to one partition at a steady rate, whatever the
-/// acknowledgements do: 200 a second of 1 KiB, acks=all.
+/// The load generator of the failover benchmark. It sends 200 numbered records of 1 KiB per second
+/// to one partition with `acks=all`, without waiting for acknowledgements.
 ///
-/// **Threading:** one thread owns it; it sends on another one.
+/// Not thread-safe: one thread controls it, and records are sent from an internal thread.
 final class FixedRateProducer implements AutoCloseable {
 
     private static final long INTERVAL_NS = TimeUnit.SECONDS.toNanos(1) / 200;
@@ -43,12 +43,12 @@ final class FixedRateProducer implements AutoCloseable {
         this.producer = client.producer(ProducerConfig.DEFAULT.withLinger(Duration.ZERO));
     }
 
-    /// The number that a record carries.
+    /// Returns the sequence number stored in a record's value.
     static int numberOf(ConsumerRecord fetched) {
         var value = fetched.record().value();
         if (value == null || value.remaining() != VALUE_BYTES) {
             throw new CommandFailedException(
-                    "a record that nobody sent is at offset " + fetched.offset());
+                    "found a record that the benchmark did not send at offset " + fetched.offset());
         }
         return value.getInt(value.position());
     }
@@ -58,10 +58,10 @@ final class FixedRateProducer implements AutoCloseable {
         sender.start();
     }
 
-    /// Whether the load runs for so long at least, and an acknowledgement came within the last
-    /// tenth of a second.
+    /// Returns whether the load has run for more than `minDurationNs` and an acknowledgement
+    /// arrived within the last 100 ms.
     ///
-    /// @throws CommandFailedException a record was refused
+    /// @throws CommandFailedException if a record was rejected
     boolean isFlowing(long minDurationNs) {
         var failed = failure.get();
         if (failed != null) {
@@ -75,9 +75,9 @@ final class FixedRateProducer implements AutoCloseable {
                 && nowNs - last.getAsLong() < TimeUnit.MILLISECONDS.toNanos(100);
     }
 
-    /// Sends no more, and waits for the acknowledgements of all that was sent.
+    /// Stops sending and waits for all outstanding acknowledgements.
     ///
-    /// @throws CommandFailedException one did not come, or was a refusal
+    /// @throws CommandFailedException if a record was rejected or timed out
     void finish(Duration timeout) {
         isFinishing = true;
         try {
@@ -91,7 +91,7 @@ final class FixedRateProducer implements AutoCloseable {
         if (!isDone || failed != null) {
             throw new CommandFailedException(
                     "a record was not acknowledged: "
-                            + (failed == null ? "not in time" : failed.getMessage()),
+                            + (failed == null ? "timed out" : failed.getMessage()),
                     failed);
         }
     }
@@ -100,7 +100,7 @@ final class FixedRateProducer implements AutoCloseable {
         return timeline;
     }
 
-    /// Each acknowledged record's offset, by number.
+    /// Returns the offset of each acknowledged record, by record number.
     Map<Integer, Long> acknowledged() {
         return Map.copyOf(acknowledged);
     }

@@ -20,18 +20,19 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 
-/// `weir format`: gives a node its identity.
+/// The `weir format` command, which initializes a node's directories with its cluster, node and
+/// directory ids, like `kafka-storage.sh format`.
 @Command(
         name = "format",
         mixinStandardHelpOptions = true,
         description = {
             "Writes a node's identity (cluster, node and directory ids) into its empty directories."
-                    + " Once in a node's life.",
-            "A node never does this by itself: a directory that lost its disk must not pass for a"
-                    + " new one.",
-            "Prints the cluster's id and the node's entry for quorum.voters. Format all voters"
-                    + " first, then put all entries into every node's file, then start the nodes. A"
-                    + " node with cluster.bootstrap does not vote, and has no entry."
+                    + " Run it once, before the node's first start.",
+            "A node never formats itself, so that a missing or wiped disk is not mistaken for a new"
+                    + " node.",
+            "Prints the cluster id and the node's entry for quorum.voters. Format all voters first,"
+                + " then add all entries to every node's configuration file, then start the nodes."
+                + " A node with cluster.bootstrap is not a voter and has no entry."
         },
         footer = {
             "",
@@ -41,7 +42,11 @@ import java.util.stream.Stream;
         })
 final class FormatCommand implements Callable<Integer> {
 
-    @Option(names = "--config", required = true, paramLabel = "FILE")
+    @Option(
+            names = "--config",
+            required = true,
+            paramLabel = "FILE",
+            description = "The node's configuration file.")
     private Path file = Path.of("");
 
     @ArgGroup private @Nullable ClusterOptions cluster;
@@ -50,24 +55,26 @@ final class FormatCommand implements Callable<Integer> {
             names = "--output",
             paramLabel = "text|json",
             defaultValue = "text",
-            description = "Form of the answer. Default: ${DEFAULT-VALUE}.")
+            description = "Output format. Default: ${DEFAULT-VALUE}.")
     private ClientCommand.OutputFormat output = ClientCommand.OutputFormat.TEXT;
 
     @Spec
     @SuppressWarnings("NullAway.Init") // set by picocli
     private CommandSpec spec;
 
-    /// One or the other.
+    /// The mutually exclusive options that determine the cluster id.
     static final class ClusterOptions {
-        /// Exclusive with the id: picocli refuses both, so that a missing id says it.
+        /// Never read: picocli rejects it together with `--cluster-id`, so a missing id implies it.
         @SuppressWarnings("UnusedVariable")
-        @Option(names = "--new-cluster", description = "The first node of a new cluster.")
+        @Option(
+                names = "--new-cluster",
+                description = "Generate a new cluster id. Use this for the first node.")
         private boolean isNew;
 
         @Option(
                 names = "--cluster-id",
                 paramLabel = "UUID",
-                description = "A further node of the cluster that the first one's format named.")
+                description = "Use the cluster id that 'weir format' printed for the first node.")
         private @Nullable UUID id;
     }
 
@@ -82,7 +89,7 @@ final class FormatCommand implements Callable<Integer> {
             warnAboutRecords(config);
         }
         var out = spec.commandLine().getOut();
-        // A broker outside of the quorum has no entry: in quorum.voters it would be waited for.
+        // An observer has no entry. If it were in quorum.voters, the voters would wait for it.
         var isVoter = !config.isObserver();
         if (output == ClientCommand.OutputFormat.JSON) {
             out.println(
@@ -105,8 +112,8 @@ final class FormatCommand implements Callable<Integer> {
         return 0;
     }
 
-    /// Replacing one voter's metadata disk is routine, and cannot be told from reformatting all of
-    /// them.
+    /// Warns if the node has partition data but new metadata. This is not an error, because the
+    /// routine replacement of one voter's metadata disk looks the same as reformatting all of them.
     private void warnAboutRecords(BrokerConfig config) {
         var disk = new RealDisk();
         long partitions =
@@ -126,7 +133,7 @@ final class FormatCommand implements Callable<Integer> {
                             "warning: this node holds the records of %d partition(s), but its"
                                 + " metadata is now empty. They are served only if it joins a"
                                 + " quorum that still has the cluster's metadata. Otherwise they"
-                                + " are kept as orphaned partitions; see docs/runbook.md%n",
+                                + " are kept as orphaned partitions; see docs/guides/runbook.md%n",
                             partitions);
         }
     }
@@ -137,8 +144,8 @@ final class FormatCommand implements Callable<Integer> {
                 return configured;
             }
             throw new CommandFailedException(
-                    "which cluster? --new-cluster for the first node, --cluster-id UUID for every"
-                            + " other: the first one's format printed it");
+                    "no cluster id: use --new-cluster for the first node, and --cluster-id UUID,"
+                            + " with the id that it printed, for every other node");
         }
         var requested = cluster.id;
         if (configured == null) {
@@ -146,7 +153,7 @@ final class FormatCommand implements Callable<Integer> {
         }
         if (requested == null || !requested.equals(configured)) {
             throw new CommandFailedException(
-                    "%s says cluster.id=%s: remove that line, or leave out %s"
+                    "%s sets cluster.id=%s: remove that line, or omit %s"
                             .formatted(
                                     file,
                                     configured,

@@ -23,7 +23,8 @@ import java.util.Locale;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 
-/// `weir group`: shows consumer groups, moves them, forgets them.
+/// The `weir group` command group, which lists, describes, configures and deletes consumer groups
+/// and resets their offsets.
 @Command(
         name = "group",
         mixinStandardHelpOptions = true,
@@ -53,7 +54,7 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
     /// `weir group list`.
     @Command(
             name = "list",
-            description = "Shows all groups, with and without members.",
+            description = "Lists all consumer groups, including empty ones.",
             footer = {"", "Examples:", "  weir group list", "  weir group list --output json"})
     static final class ListGroups extends ClientCommand {
         @Override
@@ -89,9 +90,8 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
     @Command(
             name = "describe",
             description = {
-                "Shows a group's members, and for each partition who reads it, how far the group"
-                    + " has committed, and how many records it still has to read: LAG. Without a"
-                    + " committed offset, LAG is unknown and shown as -."
+                "Shows a group's members and each partition's owner, committed offset and lag."
+                        + " Without a committed offset, LAG is unknown and shown as -."
             },
             footer = {
                 "",
@@ -131,7 +131,7 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
             }
             return group.protocol().isEmpty()
                     ? "classic"
-                    : "classic " + group.protocolType() + " by " + group.protocol();
+                    : "classic " + group.protocolType() + " using " + group.protocol();
         }
 
         private static TextTable members(GroupDescription group) {
@@ -153,7 +153,7 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
 
         private static String state(GroupDescription.Member member) {
             if (!member.isConnected()) {
-                return "away";
+                return "disconnected";
             }
             return member.isStandby() ? "standby" : "reading";
         }
@@ -214,9 +214,9 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
     @Command(
             name = "reset-offsets",
             description = {
-                "Has a group go on elsewhere. Its members must not own the partitions: stop them"
-                        + " first.",
-                "Shows for each partition the offset that was committed and the one that is now."
+                "Resets a group's committed offsets. No member may own the partitions, so stop the"
+                        + " consumers first.",
+                "Shows the old and the new offset of each partition."
             },
             footer = {
                 "",
@@ -227,49 +227,56 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
                 "  weir group reset-offsets billing --topic orders --topic refunds --shift-by -100"
             })
     static final class ResetOffsets extends ClientCommand {
-        @Parameters(paramLabel = "GROUP", description = "May be one that has never read.")
+        @Parameters(
+                paramLabel = "GROUP",
+                description = "The group's name. The group need not exist.")
         private String group = "";
 
         @Option(
                 names = "--topic",
                 paramLabel = "TOPIC[:P[,P..]]",
                 required = true,
-                description = "A topic, or some of its partitions. May be given several times.")
+                description =
+                        "The topic to reset, optionally limited to some partitions. May be"
+                                + " repeated.")
         private List<String> topics = List.of();
 
         @ArgGroup(multiplicity = "1")
         @SuppressWarnings("NullAway.Init") // set by picocli
         private Target target;
 
-        @Option(names = "--dry-run", description = "Shows what would be, and changes nothing.")
+        @Option(names = "--dry-run", description = "Show the new offsets, and change nothing.")
         private boolean dryRun;
 
-        /// Where to; one of them.
+        /// The mutually exclusive options that select the new offset.
         static final class Target {
-            @Option(names = "--to-earliest", description = "To the first record there is.")
+            @Option(names = "--to-earliest", description = "Reset to the earliest offset.")
             private boolean earliest;
 
-            @Option(names = "--to-latest", description = "To the end: only what comes from now on.")
+            @Option(
+                    names = "--to-latest",
+                    description = "Reset to the end, so that only new records are consumed.")
             private boolean latest;
 
             @Option(
                     names = "--to-offset",
                     paramLabel = "N",
-                    description = "To this offset, or the nearest one that there is.")
+                    description = "Reset to this offset, or to the nearest valid one.")
             private long offset;
 
             @Option(
                     names = "--to-timestamp",
                     paramLabel = "T",
                     description =
-                            "To the first record at or after T, or the end: "
+                            "Reset to the first record at or after T, or to the end if there is"
+                                    + " none: "
                                     + TimestampParser.SYNTAX_HELP)
             private @Nullable String timestamp;
 
             @Option(
                     names = "--shift-by",
                     paramLabel = "N",
-                    description = "On by so many records; back, if negative.")
+                    description = "Move the offsets forward by N, or backward if N is negative.")
             private @Nullable Long records;
 
             private StartPosition position() {
@@ -336,7 +343,7 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
                 return partitions;
             } catch (IllegalArgumentException e) {
                 throw new CommandFailedException(
-                        "--topic %s:%s: use TOPIC, or TOPIC:P[,P..] with numbers of partitions"
+                        "--topic %s:%s: use TOPIC, or TOPIC:P[,P..] with partition numbers"
                                 .formatted(topic, numbers),
                         e);
             }
@@ -348,8 +355,8 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
             if (owned > 0) {
                 err().printf(
                                 "warning: members own %d of these partitions, so the reset would be"
-                                        + " refused: stop them first; 'weir group describe %s'"
-                                        + " shows them%n",
+                                    + " rejected: stop them first; 'weir group describe %s' lists"
+                                    + " them%n",
                                 owned, group);
             }
         }
@@ -368,7 +375,7 @@ final class GroupCommand implements Callable<Integer>, Subcommand.Group {
     @Command(
             name = "delete",
             description =
-                    "Forgets a group without members, and how far it got. Records are not touched.",
+                    "Deletes an empty group and its committed offsets. No records are deleted.",
             footer = {"", "Examples:", "  weir group delete billing"})
     static final class Delete extends ClientCommand {
         @Parameters(paramLabel = "GROUP")

@@ -13,7 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// `weir group config`: shows and changes the configuration of a consumer group.
+/// The `weir group config` command, which shows and changes the configuration of a consumer group.
 @Command(
         name = "config",
         description = "Shows a group's configuration, after applying any changes atomically.",
@@ -31,18 +31,18 @@ final class GroupConfigCommand extends ClientCommand {
     @Option(
             names = "--config",
             paramLabel = "KEY=VALUE",
-            description = "Sets a key. See docs/groups.md.")
+            description = "Set a key; see docs/guides/groups.md.")
     private Map<String, String> configs = new LinkedHashMap<>();
 
     @Option(
             names = "--remove-config",
             paramLabel = "KEY",
-            description = "Resets a key to its default.")
+            description = "Reset a key to its default.")
     private List<String> removed = List.of();
 
     @Override
     String invalidConfigHint() {
-        return "docs/groups.md lists the keys";
+        return "docs/guides/groups.md lists the keys";
     }
 
     @Override

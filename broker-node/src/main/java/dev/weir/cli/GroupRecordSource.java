@@ -25,8 +25,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
-/// A share of a topic, as a member of a consumer group. Commits only what has left this program: a
-/// record that was not written is read again.
+/// The record source of `weir consume --group`, which consumes as a member of a consumer group. It
+/// commits only records that have been flushed to the output, so a record that was not written is
+/// consumed again.
 final class GroupRecordSource implements ConsumeRecordSource {
 
     private static final long COMMIT_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
@@ -39,17 +40,18 @@ final class GroupRecordSource implements ConsumeRecordSource {
     private final Consumer consumer;
     private long commitAtNs = System.nanoTime() + COMMIT_INTERVAL_NS;
 
-    /// Whether the last poll had partitions to read.
+    /// Whether the member had any partitions assigned at the last poll.
     private volatile boolean hasPartitions;
 
-    /// Whether the records of the last poll are not all written yet.
+    /// Whether records from the last poll may not have been written yet.
     private boolean isWriting;
 
-    /// @param reader how it reads
-    /// @param partitions all that the topic has now
-    /// @param start where to begin in those of them in which the group has committed nothing; in
-    ///   partitions that the topic gets later nothing is left out
-    /// @param out where the records go
+    /// Joins the group.
+    ///
+    /// @param partitions all current partitions of the topic
+    /// @param start the position for those of `partitions` that have no committed offset;
+    ///   partitions added later start at the earliest offset
+    /// @param out the output, which is flushed before each commit
     GroupRecordSource(
             WeirClient client,
             ReaderConfig reader,
@@ -62,7 +64,8 @@ final class GroupRecordSource implements ConsumeRecordSource {
         this.start = start;
         this.out = out;
         this.admin = client.admin();
-        // Without a start of its own: only where nothing was committed, never instead of what was.
+        // Disable auto reset: `start` applies only without a committed offset, and never replaces
+        // one that is out of range.
         var config =
                 ConsumerConfig.builder(group)
                         .topics(partitions.getFirst().topic())
@@ -112,8 +115,8 @@ final class GroupRecordSource implements ConsumeRecordSource {
         }
     }
 
-    /// Where a reset would have the group go on. As an offset, so that it is committed even if no
-    /// record comes.
+    /// Seeks to the offsets that a reset to `position` would choose. Using explicit offsets gets
+    /// them committed even if no record arrives.
     private void seekToStart(Set<TopicPartition> uncommitted, StartPosition position) {
         admin.resetOffsets(group, uncommitted, position, true)
                 .forEach(
@@ -122,30 +125,31 @@ final class GroupRecordSource implements ConsumeRecordSource {
                                         reset.partition(), StartPosition.at(reset.newOffset())));
     }
 
-    /// Not for this program to decide: it would read again, or leave out, what nobody asked it to.
+    /// Builds the error for an out-of-range offset. The user must decide how to continue, because
+    /// an automatic reset would repeat or skip records.
     private CommandFailedException outOfRange(ClientException.Rejected e) {
         return new CommandFailedException(
-                "%s: the group got to what is no longer there: 'weir group reset-offsets %s --topic %s"
-                                .formatted(e.getMessage(), group, partitions.getFirst().topic())
-                        + " --to-earliest' has it go on with the first record there is",
+                "%s: the group's offset is out of range: run 'weir group reset-offsets %s --topic %s --to-earliest' to resume from the earliest offset"
+                        .formatted(e.getMessage(), group, partitions.getFirst().topic()),
                 e);
     }
 
     private void commit() throws IOException {
         commitAtNs = System.nanoTime() + COMMIT_INTERVAL_NS;
         out.flush();
-        // What is not stored now is part of the next commit, whose failure counts.
+        // If this commit fails, the next one includes its offsets. Only a failure of the final
+        // commit is reported.
         var _ = consumer.commitAsync();
     }
 
-    /// What was polled beyond the offset is the next reader's.
+    /// Seeks back to `offset`, so that records polled beyond it are left for the next consumer.
     @Override
     public void stop(TopicPartition partition, long offset) {
         consumer.seek(partition, StartPosition.at(offset));
         consumer.pause(Set.of(partition));
     }
 
-    /// Other members read too: of their partitions counts what they have committed.
+    /// Uses the committed offsets for partitions that other members own.
     @Override
     public void removeCompleted(Map<TopicPartition, Long> endOffsets) {
         var read = new HashMap<TopicPartition, Long>();
@@ -169,7 +173,7 @@ final class GroupRecordSource implements ConsumeRecordSource {
             return admin.describeGroup(group).partitions();
         } catch (ClientException.Rejected e) {
             if (e.reason().equals("UNKNOWN_GROUP")) {
-                // Its first member, this one, is still joining.
+                // The group does not exist yet because this member, its first, is still joining.
                 return List.of();
             }
             throw e;
@@ -183,11 +187,8 @@ final class GroupRecordSource implements ConsumeRecordSource {
                 : Optional.of(
                         new WaitReporter.Cause(
                                 "NO_PARTITIONS",
-                                "group %s has no partition for this member yet: 'weir group describe"
-                                                .formatted(group)
-                                        + " "
-                                        + group
-                                        + "' shows who reads them"));
+                                "group %s has not assigned a partition to this member yet: 'weir group describe %s' shows the assignments"
+                                        .formatted(group, group)));
     }
 
     @Override

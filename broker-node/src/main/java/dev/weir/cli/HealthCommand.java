@@ -12,16 +12,17 @@ import picocli.CommandLine.Option;
 
 import java.util.concurrent.TimeUnit;
 
-/// `weir cluster health`: shows the result of the cluster's health evaluation, for scripts.
+/// The `weir cluster health` command, which reports the cluster's health and sets the exit code for
+/// scripts. It can also wait until a rolling restart may continue.
 @Command(
         name = "health",
         description = {
             "Shows the cluster's health: healthy, degraded, unhealthy or unknown, and the findings."
                     + " 'weir explain cluster' shows the same findings with their remedies.",
-            "The cluster is ready for the next step of a rolling restart when every node serves"
-                    + " and is reachable, every voter is in contact with the controller, every"
-                    + " replica is in sync and nothing is broken. Lagging consumer groups do not"
-                    + " affect this."
+            "The cluster is ready for the next step of a rolling restart when every node is"
+                + " unfenced and reachable, every voter is in contact with the controller, every"
+                + " replica is in sync and no other fault is reported. Lagging consumer groups do"
+                + " not affect this."
         },
         footer = {
             "",
@@ -49,10 +50,11 @@ final class HealthCommand extends ClientCommand {
             converter = UnitConverters.Seconds.class,
             paramLabel = "SECONDS",
             defaultValue = "300",
-            description = "How long --wait waits. Default: ${DEFAULT-VALUE}.")
+            description = "The maximum time for --wait. Default: ${DEFAULT-VALUE}.")
     private int timeoutS;
 
-    /// The node that is asked may be the one that was just started again.
+    /// Uses the full timeout with `--wait`, because the bootstrap node may be the one that is
+    /// restarting.
     @Override
     long reachableTimeoutMs() {
         return wait ? TimeUnit.SECONDS.toMillis(timeoutS) : super.reachableTimeoutMs();
@@ -88,7 +90,7 @@ final class HealthCommand extends ClientCommand {
         try {
             return client.admin().explainCluster();
         } catch (ClientException.Unreachable | ClientException.Rejected e) {
-            return unknown("no answer: " + e.getMessage());
+            return unknown("no response: " + e.getMessage());
         }
     }
 

@@ -10,13 +10,13 @@ import picocli.CommandLine.Parameters;
 
 import java.time.Instant;
 
-/// `weir cluster history`.
+/// The `weir cluster history` command, which lists recent metadata changes, newest first.
 @Command(
         name = "history",
         description = {
-            "Shows what was changed in the cluster and who did it, the newest first: topics,"
-                    + " settings, leaders, nodes.",
-            "It goes back as far as metadata.history.ms says."
+            "Lists changes to topics, configuration, leaders and nodes, and who made them, newest"
+                    + " first.",
+            "The history is retained for metadata.history.ms."
         },
         footer = {
             "",
@@ -32,14 +32,16 @@ final class HistoryCommand extends ClientCommand {
     @Parameters(
             paramLabel = "TEXT",
             arity = "0..1",
-            description = "Only changes whose line has this in it: a topic, a node, a name.")
+            description =
+                    "Show only changes that contain this text, such as a topic name or a node.")
     private String text = "";
 
     @Option(
             names = "--max",
             paramLabel = "N",
             defaultValue = "50",
-            description = "How many, at most 1000. Default: ${DEFAULT-VALUE}.")
+            description =
+                    "The maximum number of changes to show, up to 1000. Default: ${DEFAULT-VALUE}.")
     private int max;
 
     @Override
@@ -54,7 +56,7 @@ final class HistoryCommand extends ClientCommand {
         }
         changes.forEach(change -> out().println(line(change)));
         if (changes.isEmpty()) {
-            err().println("nothing like that is remembered");
+            err().println("no matching changes in the metadata history");
         }
     }
 

@@ -11,7 +11,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Writes the JSON that scripts rely on: one line, keys in the order they were put.
+/// Builds a JSON object for the CLI's machine-readable output. The object is written on one line,
+/// with keys in insertion order.
 final class JsonBuilder {
 
     private final Map<String, @Nullable Object> fields = new LinkedHashMap<>();
@@ -22,13 +23,14 @@ final class JsonBuilder {
         return new JsonBuilder();
     }
 
-    /// Adds a field: a string, a number, a boolean, a [JsonBuilder], a list of these, or null.
+    /// Adds a field whose value is a string, a number, a boolean, a [JsonBuilder], a list of these,
+    /// or null.
     JsonBuilder put(String name, @Nullable Object value) {
         fields.put(name, value);
         return this;
     }
 
-    /// The object on one line.
+    /// Returns the object as one line of JSON.
     @Override
     public String toString() {
         var out = new StringBuilder();
@@ -72,7 +74,8 @@ final class JsonBuilder {
         out.append(']');
     }
 
-    /// JSON has no NaN; three decimals are what a measurement here can carry.
+    /// Rounds to three decimals, the precision of the measurements. NaN and infinity, which JSON
+    /// lacks, become null.
     private static String number(double number) {
         return Double.isFinite(number)
                 ? BigDecimal.valueOf(number)

@@ -3,11 +3,10 @@ package dev.weir.cli;
 
 import java.util.concurrent.TimeUnit;
 
-/// Counts durations in buckets whose width is under 1 % of their value, in memory that does not
-/// grow.
+/// A fixed-size latency histogram with a relative error below 1%.
 ///
-/// The buckets are those of HdrHistogram: 128 of equal width for each power of two, below 256 one a
-/// nanosecond. Any thread may record.
+/// The buckets are those of HdrHistogram: 128 of equal width for each power of two, and one per
+/// nanosecond below 256 ns. Thread-safe.
 final class LatencyHistogram {
 
     private static final int SUB_BITS = 8;
@@ -18,7 +17,7 @@ final class LatencyHistogram {
     private long total;
     private long maxNs;
 
-    /// @param durationNs negative counts as 0
+    /// Records a duration. A negative one counts as 0.
     synchronized void record(long durationNs) {
         var value = Math.max(0, durationNs);
         counts[bucket(value)]++;
@@ -30,10 +29,10 @@ final class LatencyHistogram {
         return total;
     }
 
-    /// The smallest recorded bucket's upper end such that `fraction` of all durations are at or
-    /// below it, in milliseconds; 0 when nothing was recorded.
+    /// Returns a percentile in milliseconds: the upper bound of the first bucket at or below which
+    /// `fraction` of the durations lie, capped at the maximum. Returns 0 if nothing was recorded.
     ///
-    /// @param fraction 0 exclusive to 1 inclusive
+    /// @param fraction from 0 (exclusive) to 1 (inclusive)
     synchronized double percentileMs(double fraction) {
         var rank = Math.max(1, (long) Math.ceil(fraction * total));
         var seen = 0L;
@@ -50,7 +49,7 @@ final class LatencyHistogram {
         return toMs(maxNs);
     }
 
-    /// The part of the JSON line that benchmarks print.
+    /// Returns the percentiles and the maximum, in milliseconds, for a benchmark's JSON output.
     JsonBuilder toJson() {
         return JsonBuilder.object()
                 .put("p50", percentileMs(0.50))

@@ -7,9 +7,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
 
-/// Splits bytes into lines, at `\n` unless another byte ends them, and touches nothing else: no
-/// charset, no `\r`, empty lines are lines. Bytes after the last `\n` are a line too, none is not.
-/// Used by one thread.
+/// Splits an input stream into lines of raw bytes at a delimiter, which is `\n` by default.
+///
+/// It does not decode characters or strip `\r`, and it returns empty lines. Any bytes after the
+/// last delimiter form a final line. Not thread-safe.
 final class LineReader {
 
     private static final int BUFFER_BYTES = 256 * 1024;
@@ -23,22 +24,24 @@ final class LineReader {
     private long lines;
     private boolean isLastLineUnterminated;
 
-    /// @param maxLineBytes longest line taken, without its `\n`; a longer one is an error, not
-    ///   memory
+    /// Creates a reader for lines that end in `\n`.
+    ///
+    /// @param maxLineBytes the maximum line length without the delimiter; a longer line is an
+    ///   error, which bounds memory use
     LineReader(InputStream in, int maxLineBytes) {
         this(in, maxLineBytes, (byte) '\n');
     }
 
-    /// @param delimiter what ends a line in place of `\n`
+    /// Creates a reader for lines that end in `delimiter`.
     LineReader(InputStream in, int maxLineBytes, byte delimiter) {
         this.in = in;
         this.maxLineBytes = maxLineBytes;
         this.delimiter = delimiter;
     }
 
-    /// The next line without its `\n`, or null at the end.
+    /// Returns the next line without its delimiter, or null at the end of the input.
     ///
-    /// @throws CommandFailedException when the line is too long
+    /// @throws CommandFailedException if the line is too long
     byte @Nullable [] next() throws IOException {
         byte[] prefix = new byte[0];
         while (true) {
@@ -63,12 +66,12 @@ final class LineReader {
         }
     }
 
-    /// Lines returned so far.
+    /// Returns the number of lines read so far.
     long lines() {
         return lines;
     }
 
-    /// Whether the input ended without a `\n`, so that writing every line with one adds a byte.
+    /// Returns whether the input ended without a final delimiter.
     boolean isLastLineUnterminated() {
         return isLastLineUnterminated;
     }
@@ -86,7 +89,7 @@ final class LineReader {
         var length = prefix.length + (to - from);
         if (length > maxLineBytes) {
             throw new CommandFailedException(
-                    "line %d is longer than %d bytes, the largest record: split it"
+                    "line %d is longer than %d bytes, the maximum record size: split it"
                             .formatted(lines + 1, maxLineBytes));
         }
         var line = Arrays.copyOf(prefix, length);

@@ -16,7 +16,8 @@ import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.function.Predicate;
 
-/// `weir topic list`.
+/// The `weir topic list` command, which lists all topics, optionally with their partition counts
+/// and replication state.
 @Command(
         name = "list",
         description = "Shows the names of all topics.",
@@ -32,9 +33,9 @@ final class ListTopicsCommand extends ClientCommand {
     @Option(
             names = "--long",
             description =
-                    "Shows partitions, replicas, how many partitions have too few replicas in sync"
-                            + " or no leader, and the id that the names of the topic's directories"
-                            + " begin with.")
+                    "Also show the partition count, the replication factor, the numbers of"
+                        + " under-replicated and offline partitions, and the topic id, which is the"
+                        + " prefix of the topic's directory names.")
     private boolean isLong;
 
     @Override
@@ -44,7 +45,7 @@ final class ListTopicsCommand extends ClientCommand {
             topics.forEach(topic -> out().println(topic.name()));
             return;
         }
-        // One question, however many topics there are.
+        // A single request, regardless of the number of topics.
         Map<String, TopicImage> images =
                 client.admin().metadata(OptionalLong.empty()).getImage().getTopicsList().stream()
                         .collect(toMap(TopicImage::getName, image -> image));
@@ -54,7 +55,8 @@ final class ListTopicsCommand extends ClientCommand {
             return;
         }
         var table =
-                new TextTable("TOPIC", "PARTITIONS", "REPLICAS", "ISR SHORT", "NO LEADER", "ID");
+                new TextTable(
+                        "TOPIC", "PARTITIONS", "REPLICAS", "UNDER-REPLICATED", "OFFLINE", "ID");
         for (var topic : topics) {
             var image = image(images, topic);
             table.add(
@@ -68,7 +70,8 @@ final class ListTopicsCommand extends ClientCommand {
         table.print(out());
     }
 
-    /// One that was made or deleted a moment ago may be in one answer only.
+    /// Returns the topic's image, or an empty one. A topic that was just created or deleted may be
+    /// in only one of the two responses.
     private static TopicImage image(Map<String, TopicImage> images, TopicListing topic) {
         return images.getOrDefault(topic.name(), TopicImage.getDefaultInstance());
     }
@@ -94,7 +97,7 @@ final class ListTopicsCommand extends ClientCommand {
         return image.getPartitionsList().stream().filter(predicate).count();
     }
 
-    /// As it stands in the names of directories: 8-4-4-4-12.
+    /// Formats a topic id as it appears in directory names (8-4-4-4-12 hexadecimal digits).
     static String directoryId(String id) {
         return new UUID(
                         Long.parseUnsignedLong(id.substring(0, 16), 16),

@@ -23,12 +23,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 
-/// Nodes on this machine, each in a process of its own.
+/// Starts, stops and monitors a cluster on this machine, with each node in its own child process.
 ///
-/// **Threading:** any thread.
+/// Thread-safe.
 final class LocalCluster {
 
-    /// Three nodes share a machine with those who try them out.
+    /// The heap of each node. It is small because several nodes share a developer's machine.
     private static final String MULTI_NODE_HEAP = "256m";
 
     private static final String SINGLE_NODE_HEAP = "512m";
@@ -40,10 +40,10 @@ final class LocalCluster {
             new ConcurrentSkipListMap<>();
     private final List<String> jvmOptions = new ArrayList<>();
 
-    /// Starts nothing yet.
+    /// Loads the configurations without starting any node.
     ///
     /// @param files the nodes' configuration files
-    /// @param jvmOptions of each node's JVM, besides the usual ones
+    /// @param jvmOptions additional options for each node's JVM
     LocalCluster(List<Path> files, List<String> jvmOptions) {
         for (var file : files) {
             var config = BrokerConfig.load(file);
@@ -55,11 +55,11 @@ final class LocalCluster {
         this.jvmOptions.addAll(jvmOptions);
     }
 
-    /// Starts all nodes at once, because none has a quorum alone. Waits until every node serves,
-    /// for as long as all processes are alive.
+    /// Starts all nodes together, because no node has a quorum alone. Waits without a timeout until
+    /// all are unfenced.
     ///
     /// @param err receives progress lines if the start is slow
-    /// @throws CommandFailedException if a port is taken or a node ends; the other nodes keep
+    /// @throws CommandFailedException if a port is in use or a node exits; the other nodes keep
     ///   running
     void start(PrintWriter err) {
         for (var config : settings.values()) {
@@ -74,7 +74,7 @@ final class LocalCluster {
     }
 
     private Optional<String> pendingStart(WeirClient client) {
-        // All nodes are checked: the others would wait forever for a majority that has ended.
+        // Check all nodes: if a majority has exited, the others would wait forever.
         nodes.values().forEach(LocalNodeProcess::checkStart);
         for (var node : nodes.entrySet()) {
             if (!node.getValue().isReady()) {
@@ -85,37 +85,40 @@ final class LocalCluster {
         }
         return areServing(client)
                 ? Optional.empty()
-                : Optional.of("all nodes have started, but not all of them serve yet");
+                : Optional.of("all nodes have started, but some are not serving requests yet");
     }
 
-    /// Starts one node again. Does not wait for it.
+    /// Restarts one node without waiting for it to become ready.
     void restart(int id) {
         nodes.put(id, LocalNodeProcess.start(config(id), jvmOptions));
     }
 
-    /// Waits until every node that runs is registered and unfenced.
+    /// Waits until every started node is registered and unfenced.
     void awaitServing(WeirClient client, Duration timeout) {
         var deadlineNs = System.nanoTime() + timeout.toNanos();
         while (!areServing(client)) {
             for (var node : nodes.values()) {
                 if (!node.isAlive()) {
                     throw new CommandFailedException(
-                            "the node of " + node.config() + " ended: " + node.lastLogLine());
+                            "the node configured by "
+                                    + node.config()
+                                    + " exited: "
+                                    + node.lastLogLine());
                 }
             }
             if (System.nanoTime() - deadlineNs > 0) {
                 throw new CommandFailedException(
-                        "not every node serves after "
+                        "some nodes are still not serving after "
                                 + timeout.toSeconds()
-                                + " s: see server.log beside "
+                                + " s: see server.log next to "
                                 + configs.firstEntry().getValue());
             }
             LockSupport.parkNanos(POLL_NS);
         }
     }
 
-    /// Makes a topic. A node that hangs for a moment, as on a machine that does too much, may be
-    /// fenced for that moment, and then there are too few for the replicas.
+    /// Creates a topic, retrying while there are too few brokers for its replication factor. On an
+    /// overloaded machine, a node can be fenced briefly.
     void createTopic(WeirClient client, NewTopic topic, Duration timeout) {
         var deadlineNs = System.nanoTime() + timeout.toNanos();
         while (true) {
@@ -145,19 +148,19 @@ final class LocalCluster {
         }
     }
 
-    /// kill -9 of every node.
+    /// Kills every node with SIGKILL and waits for the processes to exit.
     void killAll() {
         nodes.values().forEach(LocalNodeProcess::signalKill);
         nodes.values().forEach(LocalNodeProcess::kill);
     }
 
-    /// SIGTERM to every node at once, then waits; kill -9 for those that take longer than 20 s.
+    /// Sends SIGTERM to all nodes and waits for them. Kills any that takes longer than 20 s.
     void stopAll() {
         nodes.values().forEach(LocalNodeProcess::signalStop);
         nodes.values().forEach(LocalNodeProcess::stop);
     }
 
-    /// The nodes' ids, ascending.
+    /// Returns the node ids in ascending order.
     List<Integer> ids() {
         return List.copyOf(configs.keySet());
     }
@@ -179,12 +182,12 @@ final class LocalCluster {
         return Objects.requireNonNull(settings.get(id), "node " + id);
     }
 
-    /// Where a node's clients connect.
+    /// Returns a node's advertised client address.
     String address(int id) {
         return settings(id).advertisedAddress().toString();
     }
 
-    /// Where a browser finds a node's console; null if it has none.
+    /// Returns the URL of a node's web console, or null if it is disabled.
     static @Nullable String console(BrokerConfig settings) {
         var address = settings.consoleAddress();
         return address == null || !settings.get(BrokerConfigKey.CONSOLE_ENABLE)
@@ -192,7 +195,7 @@ final class LocalCluster {
                 : "http://" + address;
     }
 
-    /// All nodes' addresses, separated by commas.
+    /// Returns the addresses of all nodes, separated by commas.
     String bootstrap() {
         return ids().stream().map(this::address).collect(Collectors.joining(","));
     }

@@ -16,9 +16,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 
-/// A node in a process of its own: `weir server`, as an operator would run it.
+/// A child process that runs one node with `weir server`, as an operator would.
 ///
-/// Its standard error goes to `server.log` beside its configuration file.
+/// Its standard error is appended to `server.log` next to its configuration file.
 final class LocalNodeProcess {
 
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(20);
@@ -37,10 +37,10 @@ final class LocalNodeProcess {
         this.firstLine = firstLine;
     }
 
-    /// Starts a node. It ends by itself when this process does.
+    /// Starts a node, which shuts itself down when this process exits.
     ///
-    /// @param config its configuration file
-    /// @param jvmOptions of its JVM; its heap's size is one of them
+    /// @param config the node's configuration file
+    /// @param jvmOptions the node's JVM options, including the heap size
     static LocalNodeProcess start(Path config, List<String> jvmOptions) {
         var log = config.resolveSibling("server.log");
         var builder =
@@ -62,11 +62,12 @@ final class LocalNodeProcess {
         }
     }
 
-    /// The line that a node prints when it serves. The rest of its output is read and dropped.
+    /// Returns a future for the line that the node prints when it is ready. The rest of its output
+    /// is discarded.
     private static CompletableFuture<String> readFirstLine(Process process) {
         var line = new CompletableFuture<String>();
-        // Not a virtual one: it would hold a carrier, of which there are as few as processors, for
-        // good.
+        // Use a platform thread: a virtual thread would permanently pin one of the few carrier
+        // threads.
         Thread.ofPlatform()
                 .daemon()
                 .name("node-output")
@@ -78,28 +79,30 @@ final class LocalNodeProcess {
                                     line.complete(first);
                                 }
                                 while (reader.readLine() != null) {
-                                    // A full pipe would stop the node.
+                                    // Drain the pipe, because a full pipe would block the node.
                                 }
                             } catch (IOException e) {
                                 line.completeExceptionally(e);
                             }
-                            line.completeExceptionally(new IOException("it ended"));
+                            line.completeExceptionally(
+                                    new IOException("the node exited before it was ready"));
                         });
         return line;
     }
 
-    /// Whether the node has reported that it serves.
+    /// Returns whether the node has reported that it is ready.
     boolean isReady() {
         return firstLine.state() == Future.State.SUCCESS;
     }
 
-    /// Checks a node that is starting. Does not block.
+    /// Checks that a starting node is still alive. Does not block.
     ///
-    /// @throws CommandFailedException if the process has ended, with the last line that it logged
+    /// @throws CommandFailedException if the process has exited; the message includes its last log
+    ///   line
     void checkStart() {
         if (!process.isAlive()) {
             throw new CommandFailedException(
-                    "the node of " + config + " did not start: " + lastLogLine());
+                    "the node configured by " + config + " did not start: " + lastLogLine());
         }
     }
 
@@ -119,23 +122,24 @@ final class LocalNodeProcess {
         return process.isAlive();
     }
 
-    /// Whether the process has exited with an error code of its own, rather than by a signal.
+    /// Returns whether the process has exited with an error code of its own, rather than by a
+    /// signal.
     boolean hasFailed() {
         return !process.isAlive() && process.exitValue() > 0 && process.exitValue() < 128;
     }
 
-    /// Completes with the exit code when the process ends.
+    /// Returns a future that completes with the exit code.
     CompletableFuture<Integer> onExit() {
         return process.onExit().thenApply(Process::exitValue);
     }
 
-    /// kill -9, and waits until it is gone.
+    /// Sends SIGKILL and waits for the process to exit.
     void kill() {
         signalKill();
         awaitExit(STOP_TIMEOUT);
     }
 
-    /// SIGTERM, then kill -9 if that takes more than 20 s.
+    /// Sends SIGTERM, followed by SIGKILL if the process has not exited after 20 s.
     void stop() {
         signalStop();
         if (!awaitExit(STOP_TIMEOUT)) {
@@ -143,22 +147,22 @@ final class LocalNodeProcess {
         }
     }
 
-    /// kill -9; does not wait.
+    /// Sends SIGKILL without waiting.
     void signalKill() {
         process.destroyForcibly();
     }
 
-    /// SIGTERM; does not wait.
+    /// Sends SIGTERM without waiting.
     void signalStop() {
         process.destroy();
     }
 
-    /// Stops the process where it stands, as a machine does that hangs.
+    /// Sends SIGSTOP, simulating a hung machine.
     void pause() {
         signal("STOP");
     }
 
-    /// Lets a paused process go on.
+    /// Sends SIGCONT to resume a paused process.
     void resume() {
         signal("CONT");
     }
@@ -186,7 +190,7 @@ final class LocalNodeProcess {
         }
     }
 
-    /// The last line that the node logged, for an error message.
+    /// Returns the last line that the node logged, for error messages.
     String lastLogLine() {
         try (var channel = Files.newByteChannel(log)) {
             channel.position(Math.max(0, channel.size() - LOG_TAIL_BYTES));

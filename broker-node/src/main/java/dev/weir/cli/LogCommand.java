@@ -23,13 +23,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 
-/// `weir log`: looks into the files of a node that is stopped.
+/// The `weir log` command group, which dumps, verifies and restores log segment files offline.
 @Command(
         name = "log",
         mixinStandardHelpOptions = true,
         description =
-                "Looks into segment files. The node must be stopped: of a log that is being written"
-                        + " it may report a torn end.")
+                "Inspects log segment files. Stop the node first, because a log that is being"
+                        + " written may appear to end in an incomplete batch.")
 final class LogCommand implements Callable<Integer>, Subcommand.Group {
 
     @Spec
@@ -50,25 +50,25 @@ final class LogCommand implements Callable<Integer>, Subcommand.Group {
         return CommandLine.ExitCode.USAGE;
     }
 
-    /// What both commands read.
+    /// The base class of `dump` and `verify`, which scan segment files.
     abstract static class AbstractOfflineCommand implements Callable<Integer>, InspectionVisitor {
         @Parameters(
                 paramLabel = "DIR|SEGMENT",
-                description = "A segment file, or a directory: every segment below it.")
+                description = "A segment file, or a directory to search recursively for segments.")
         private Path path = Path.of("");
 
         @Option(
                 names = "--output",
                 paramLabel = "text|json",
                 defaultValue = "text",
-                description = "Form of the answer. Default: ${DEFAULT-VALUE}.")
+                description = "Output format. Default: ${DEFAULT-VALUE}.")
         private ClientCommand.OutputFormat output = ClientCommand.OutputFormat.TEXT;
 
         @Spec
         @SuppressWarnings("NullAway.Init") // set by picocli
         private CommandSpec spec;
 
-        /// All was read.
+        /// Called after all segments have been read.
         ///
         /// @return the exit code
         abstract int finish(LogInspector.Summary summary);
@@ -85,18 +85,19 @@ final class LogCommand implements Callable<Integer>, Subcommand.Group {
                 var summary = LogInspector.inspect(new RealDisk(), path, this);
                 if (summary.segments() == 0) {
                     throw new CommandFailedException(
-                            "there is no segment below " + path + ": name another directory");
+                            "no segment files found under " + path + ": specify another directory");
                 }
                 return summary;
             } catch (LogException.MissingFileException e) {
                 throw new CommandFailedException(
                         e.path().equals(path)
-                                ? path + " is neither a file nor a directory: name one"
-                                : e.path() + " went away: stop the node first",
+                                ? path + " is neither a file nor a directory"
+                                : e.path() + " was removed during the scan: stop the node first",
                         e);
             } catch (IllegalArgumentException e) {
                 throw new CommandFailedException(
-                        path + " is not a segment: name a file like 00000000000000000000.log", e);
+                        path + " is not a segment: specify a file like 00000000000000000000.log",
+                        e);
             }
         }
 
@@ -118,8 +119,10 @@ final class LogCommand implements Callable<Integer>, Subcommand.Group {
             name = "dump",
             mixinStandardHelpOptions = true,
             description = {
-                "Shows every batch that belongs to a log: offsets, epoch, producer, codec, CRC.",
-                "Shows what is wrong as well; 'weir log verify' has the exit code for it."
+                "Prints the header of every batch in a log: offsets, leader epoch, producer, codec"
+                        + " and CRC.",
+                "Also prints any problems found. Use 'weir log verify' to get an exit code for"
+                        + " them."
             },
             footer = {
                 "",
@@ -129,7 +132,9 @@ final class LogCommand implements Callable<Integer>, Subcommand.Group {
             })
     static final class Dump extends AbstractOfflineCommand {
 
-        @Option(names = "--records", description = "Each batch's records as well, as JSON lines.")
+        @Option(
+                names = "--records",
+                description = "Also print the records of each batch, as JSON lines.")
         private boolean records;
 
         @Override
@@ -228,14 +233,14 @@ final class LogCommand implements Callable<Integer>, Subcommand.Group {
             name = "verify",
             mixinStandardHelpOptions = true,
             description = {
-                "Checks every batch (CRC, counts, offsets that go on where the one before ended,"
-                        + " epochs that never fall), and that each segment is as its sidecar says.",
-                "Exit code 1 when something is wrong."
+                "Checks every batch (CRC, record counts, contiguous offsets, non-decreasing leader"
+                        + " epochs), and that each segment matches its sidecar file.",
+                "Exits with code 1 if a problem is found."
             },
             footer = {"", "Examples:", "  weir log verify weir-data/node-1/data"})
     static final class Verify extends AbstractOfflineCommand {
 
-        /// A damaged disk has more to tell than anyone reads; the count goes on.
+        /// Limits the output for a badly corrupted disk. Further problems are only counted.
         private static final int MAX_PRINTED_PROBLEMS = 1_000;
 
         private final List<String> problems = new ArrayList<>();

@@ -27,7 +27,8 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
-/// `weir log restore`: produces the records of a partition directory to a running cluster.
+/// The `weir log restore` command, which reads the records in a partition directory and produces
+/// them to a topic of a running cluster.
 @Command(
         name = "restore",
         description = {
@@ -57,7 +58,8 @@ final class LogRestoreCommand extends ClientCommand implements InspectionVisitor
     @Option(
             names = "--partition",
             paramLabel = "P",
-            description = "Default: the partition number in the directory's name.")
+            description =
+                    "The target partition. Default: the partition number in the directory's name.")
     private @Nullable Integer partition;
 
     private final AtomicReference<Throwable> failure = new AtomicReference<>();
@@ -106,7 +108,7 @@ final class LogRestoreCommand extends ClientCommand implements InspectionVisitor
         if (problems > 0) {
             throw new CommandFailedException(
                     directory
-                            + " is corrupt, so records may be missing: use the copy of another"
+                            + " is corrupt, so records may be missing: use the replica on another"
                             + " node");
         }
     }

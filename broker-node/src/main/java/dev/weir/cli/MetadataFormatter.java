@@ -10,12 +10,12 @@ import dev.weir.api.v1.ScopedConfig;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The metadata in lines for people.
+/// Formats metadata images and changes as human-readable text for `weir cluster metadata`.
 final class MetadataFormatter {
 
     private MetadataFormatter() {}
 
-    /// All of it, at an offset.
+    /// Formats the complete image at `offset`.
     static List<String> image(long offset, MetadataImage image) {
         var lines = new ArrayList<String>();
         lines.add(
@@ -40,7 +40,7 @@ final class MetadataFormatter {
         return lines;
     }
 
-    /// What happened, in one line without its offset.
+    /// Formats one change as a single line, without its offset.
     static String change(MetadataChange change) {
         return switch (change.getChangeCase()) {
             case TOPIC_CREATED -> {
@@ -60,10 +60,10 @@ final class MetadataFormatter {
             case CONTROLLER_ACTIVATED ->
                     "controller active in term " + change.getControllerActivated().getTerm();
             case PRODUCER_IDS_ALLOCATED_UP_TO ->
-                    "producer ids below %d given out"
+                    "producer ids below %d allocated"
                             .formatted(change.getProducerIdsAllocatedUpTo());
             case FEATURE_LEVEL_CHANGED -> "feature level " + change.getFeatureLevelChanged();
-            case CHANGE_NOT_SET -> "a change that this program does not know: use a newer one";
+            case CHANGE_NOT_SET -> "unknown change type: upgrade the weir binary to display it";
         };
     }
 
@@ -91,7 +91,7 @@ final class MetadataFormatter {
 
     private static String config(ScopedConfig config) {
         return config.getValue().isEmpty()
-                ? "%s: %s back to its default".formatted(config.getScope(), config.getName())
+                ? "%s: %s reset to its default".formatted(config.getScope(), config.getName())
                 : "%s: %s=%s".formatted(config.getScope(), config.getName(), config.getValue());
     }
 }

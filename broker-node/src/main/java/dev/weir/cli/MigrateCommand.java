@@ -22,23 +22,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 
-/// `weir migrate`.
+/// The `weir migrate` command, which copies topics, their records at the same offsets, and consumer
+/// group offsets from a running Kafka cluster to Weir.
 @Command(
         name = "migrate",
         description = {
-            "Copies topics from a running cluster of Kafka: their settings, every record at the"
-                    + " same offset, and where groups go on.",
-            "The copy follows what is written there until it is ended, with Ctrl-C or by --cutover."
-                + " It may be ended or killed at any time: begun again, it goes on where it was."
-                + " Nobody else may write to the topics here meanwhile."
+            "Copies topics from a running Kafka cluster: their configuration, every record at its"
+                    + " original offset, and the consumer groups' committed offsets.",
+            "It keeps copying new records until Ctrl-C or, with --cutover, until it has caught up."
+                + " It can be stopped or killed at any time and resumes when run again. No other"
+                + " client may write to the target topics during the migration."
         },
         footer = {
             "",
             "In three steps:",
-            "  weir migrate --from kafka-1:9092 --dry-run     what would be copied",
-            "  weir migrate --from kafka-1:9092               copies and follows",
-            "  weir migrate --from kafka-1:9092 --cutover      once your producers are stopped: the"
-                    + " rest, the groups, and a comparison of everything",
+            "  weir migrate --from kafka-1:9092 --dry-run     show what would be copied",
+            "  weir migrate --from kafka-1:9092               copy continuously",
+            "  weir migrate --from kafka-1:9092 --cutover     after stopping the producers: copy"
+                    + " the remaining records and group offsets, then verify",
             "",
             "Examples:",
             "  weir migrate --from kafka-1:9092,kafka-2:9092 --topic orders --topic 'audit-*'",
@@ -54,37 +55,45 @@ final class MigrateCommand extends ClientCommand {
             names = "--from",
             paramLabel = "HOST:PORT[,..]",
             required = true,
-            description = "Brokers of Kafka; one is enough.")
+            description = "The addresses of one or more source Kafka brokers; one is enough.")
     private String from = "";
 
     @Option(
             names = "--from-config",
             paramLabel = "FILE",
             description =
-                    "How to connect to them, as Kafka's own tools take it with --command-config:"
-                            + " TLS, and names and passwords by PLAIN or SCRAM.")
+                    "A client properties file for the source, as for Kafka's --command-config. TLS,"
+                            + " SASL/PLAIN and SASL/SCRAM are supported.")
     private @Nullable Path fromConfig;
 
     @Option(
             names = "--topic",
             paramLabel = "NAME",
-            description = "Only these; * stands for any letters. May be repeated. Default: all.")
+            description =
+                    "Copy only the matching topics; * matches any characters. May be repeated."
+                            + " Default: all.")
     private List<String> topics = List.of();
 
-    @Option(names = "--exclude", paramLabel = "NAME", description = "Not these. May be repeated.")
+    @Option(
+            names = "--exclude",
+            paramLabel = "NAME",
+            description = "Do not copy the matching topics. May be repeated.")
     private List<String> excluded = List.of();
 
-    @Option(names = "--dry-run", description = "Says what would be copied, and changes nothing.")
+    @Option(names = "--dry-run", description = "Show what would be copied, and change nothing.")
     private boolean isDryRun;
 
     @Option(
             names = "--cutover",
             description =
-                    "Ends when everything is copied and nobody has written there for two seconds;"
-                            + " then sets the groups' offsets and compares both sides.")
+                    "Stop once all records are copied and the source topics have had no writes for"
+                            + " 2 seconds. Then copy consumer group offsets and verify the records"
+                            + " against the source.")
     private boolean isCutover;
 
-    @Option(names = "--no-verify", description = "With --cutover: does not read everything again.")
+    @Option(
+            names = "--no-verify",
+            description = "With --cutover, skip the verification, which reads all records again.")
     private boolean skipsVerification;
 
     private volatile boolean hasSourceResponded;
@@ -93,7 +102,7 @@ final class MigrateCommand extends ClientCommand {
     Optional<WaitReporter.Cause> waitingFor() {
         return hasSourceResponded
                 ? Optional.empty()
-                : Optional.of(new WaitReporter.Cause("KAFKA", from + " has not answered yet"));
+                : Optional.of(new WaitReporter.Cause("KAFKA", from + " has not responded yet"));
     }
 
     @Override
@@ -156,7 +165,7 @@ final class MigrateCommand extends ClientCommand {
         if (isJsonOutput()) {
             return;
         }
-        var table = new TextTable("TOPIC", "PARTITIONS", "RECORDS", "SETTINGS", "HERE");
+        var table = new TextTable("TOPIC", "PARTITIONS", "RECORDS", "SETTINGS", "ACTION");
         for (var topic : plan) {
             table.add(
                     topic.name(),
@@ -172,7 +181,7 @@ final class MigrateCommand extends ClientCommand {
                 .forEach(
                         topic ->
                                 err().println(
-                                                "warning: %s: not taken over, Weir has no such setting: %s"
+                                                "warning: %s: these settings are not supported by Weir and are not copied: %s"
                                                         .formatted(
                                                                 topic.name(),
                                                                 String.join(
@@ -185,12 +194,13 @@ final class MigrateCommand extends ClientCommand {
     private static String targetAction(TopicMigrationPlan topic) {
         int more = topic.partitions() - topic.targetPartitions();
         if (topic.isNew()) {
-            return "is made";
+            return "create";
         }
-        return more == 0 ? "goes on" : "gets " + more + " partition(s) more";
+        return more == 0 ? "resume" : "add " + more + " partition(s)";
     }
 
-    /// Follows until it is to end, and says now and then how far it is.
+    /// Monitors the copy and reports progress periodically. Returns only with `--cutover`, once the
+    /// copy has caught up and the source is idle.
     private void copy(KafkaMigration migration) {
         var progress = new ProgressLine(err());
         long nextReportNs = System.nanoTime() + REPORT_INTERVAL_NS;
@@ -208,9 +218,9 @@ final class MigrateCommand extends ClientCommand {
         progress.done();
     }
 
-    /// Takes up what was added there meanwhile.
+    /// Starts copying the topics and partitions that were added to the source since the last check.
     ///
-    /// @return `false` if there was something, or nobody says
+    /// @return `true` only if the source responded and nothing was added
     private boolean syncTopics(KafkaMigration migration, ProgressLine progress) {
         var added = migration.copyNewTopics(topicFilter());
         if (added.isPresent() && !added.get().isEmpty()) {
@@ -235,7 +245,9 @@ final class MigrateCommand extends ClientCommand {
         migration.stop();
         for (var topic : migration.deletedTopics()) {
             printStatus(
-                    "warning: " + topic + " was deleted there; what was copied of it stays here");
+                    "warning: "
+                            + topic
+                            + " was deleted from the source; the records already copied are kept");
         }
         var groups = migration.copyGroups();
         groups.warnings().forEach(reason -> printStatus("warning: " + reason));
@@ -245,8 +257,9 @@ final class MigrateCommand extends ClientCommand {
             verification = migration.verify();
             if (verification.unverified() > 0) {
                 printStatus(
-                        ("warning: %,d records of compacted topics are on one side only, too many"
-                                        + " to look for newer ones of their keys")
+                        ("warning: %,d records of compacted topics exist on only one side and were"
+                             + " not verified; there are too many to check for newer records with"
+                             + " the same key")
                                 .formatted(verification.unverified()));
             }
         }
@@ -265,7 +278,7 @@ final class MigrateCommand extends ClientCommand {
             return;
         }
         out().println(
-                        "all is here (topics: %d, groups: %d%s): start your programs with the new address"
+                        "migration complete (topics: %d, groups: %d%s): start your applications with the new address"
                                 .formatted(
                                         migration.topics(), groups.groups(), text(verification)));
     }
@@ -278,7 +291,7 @@ final class MigrateCommand extends ClientCommand {
         return verification.removed() == 0
                 ? equal
                 : equal
-                        + ", already removed on one side, by age or compaction: %,d"
+                        + ", already removed on one side by retention or compaction: %,d"
                                 .formatted(verification.removed());
     }
 }

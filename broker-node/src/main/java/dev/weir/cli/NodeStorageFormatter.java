@@ -10,19 +10,22 @@ import dev.weir.replica.storage.DataDirectory;
 import java.nio.file.Path;
 import java.util.UUID;
 
-/// Gives a node its identity: its data directory first, because the metadata's is inside it by
-/// default and both want to find nothing.
+/// Formats a node's data and metadata directories by writing its cluster, node and directory ids.
 ///
-/// A node that lost one of two disks keeps the other: only what is not formatted is.
+/// The data directory is formatted first, because each directory must be empty and the metadata
+/// directory is inside the data directory by default. A directory that is already formatted is left
+/// unchanged, so a node that lost one of its two disks keeps the other.
 final class NodeStorageFormatter {
 
     private NodeStorageFormatter() {}
 
-    /// Durable on return. The configuration needs no voters.
+    /// Formats the directories that are not formatted yet. Durable on return. The configuration
+    /// need not list any voters.
     ///
-    /// @param clusterId the same on every node
+    /// @param clusterId must be the same on every node
     /// @return this node's entry for `quorum.voters`
-    /// @throws CommandFailedException both directories are formatted already, or one is another's
+    /// @throws CommandFailedException if both directories are already formatted, or one belongs to
+    ///   another node or cluster
     static VoterConfig format(BrokerConfig config, UUID clusterId) {
         var data = DataDirectory.identityOf(config.dataDir());
         var metadata = MetadataQuorum.identityOf(config.metadataDir());
@@ -37,7 +40,7 @@ final class NodeStorageFormatter {
         if (data.isPresent() && metadata.isPresent()) {
             throw new CommandFailedException(
                     config.dataDir()
-                            + " is formatted already: start the node with 'weir server', or name an"
+                            + " is formatted already: start the node with 'weir server', or use an"
                             + " empty directory");
         }
         if (data.isEmpty()) {
@@ -60,7 +63,7 @@ final class NodeStorageFormatter {
         Path path = isData ? config.dataDir() : config.metadataDir();
         if (!foundCluster.equals(clusterId) || foundNode != config.nodeId()) {
             throw new CommandFailedException(
-                    "%s belongs to node %d of cluster %s already: name an empty directory"
+                    "%s already belongs to node %d of cluster %s: use an empty directory"
                             .formatted(path, foundNode, foundCluster));
         }
     }

@@ -8,12 +8,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/// What a partition waits for that nobody leads: one line for the operator.
+/// Builds the one-line advice that tells an operator how to bring a partition without a leader back
+/// online.
 final class OfflinePartitionAdvice {
 
     private OfflinePartitionAdvice() {}
 
-    /// @return empty where there is a leader
+    /// Returns the advice for a partition, or empty if it has a leader.
     static Optional<String> of(TopicDescription.Partition partition) {
         return partition.leader().isPresent()
                 ? Optional.empty()
@@ -42,12 +43,12 @@ final class OfflinePartitionAdvice {
             return "start node %s with its disks; one is enough".formatted(ids(members, " or "));
         }
         if (!partition.recovering().isEmpty()) {
-            return "start node %s; all of them are needed, the longest log leads"
+            return "start node %s; all of them are needed, because the replica with the longest log becomes the leader"
                     .formatted(ids(partition.recovering(), " and "));
         }
-        return "no replica is known to have everything;"
-                + " 'weir cluster elect-leaders --unclean' takes what there is and loses the rest;"
-                + " if files are missing or corrupt, use 'weir topic salvage' instead";
+        return "no replica is known to have all committed records; 'weir cluster elect-leaders"
+                + " --unclean' elects a live replica and loses the records that it lacks; if"
+                + " files are missing or corrupt, use 'weir topic salvage' instead";
     }
 
     private static String ids(List<Integer> nodes, String separator) {

@@ -8,12 +8,13 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.List;
 
-/// What several commands are told about a topic's records, as it was typed. Stateless.
+/// Resolves a command's topic and optional `--partition` argument to a list of partitions.
+/// Stateless.
 final class PartitionArgumentResolver {
 
     private PartitionArgumentResolver() {}
 
-    /// The partition asked for, or all of them.
+    /// Returns the given partition, or all partitions of the topic if `partition` is null.
     static List<TopicPartition> partitions(
             WeirClient client, String topic, @Nullable Integer partition) {
         var all = client.admin().partitionsFor(topic);

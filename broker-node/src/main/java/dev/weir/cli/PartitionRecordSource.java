@@ -13,9 +13,10 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 
-/// Partitions that the command line named, read by nobody else and remembered by nobody.
+/// The record source of `weir consume` without a group. It reads manually assigned partitions and
+/// commits no offsets.
 ///
-/// @param reader which was assigned them
+/// @param reader the reader to which the partitions are assigned
 record PartitionRecordSource(Reader reader) implements ConsumeRecordSource {
 
     static PartitionRecordSource of(
@@ -28,7 +29,8 @@ record PartitionRecordSource(Reader reader) implements ConsumeRecordSource {
         return new PartitionRecordSource(reader);
     }
 
-    /// All partitions of a topic, those too that it gets, and those of the next topic of its name.
+    /// Reads all partitions of a topic, including partitions added later and those of a recreated
+    /// topic with the same name.
     static PartitionRecordSource ofAll(
             WeirClient client, ReaderConfig config, String topic, StartPosition start) {
         var reader = client.reader(config);
@@ -46,7 +48,8 @@ record PartitionRecordSource(Reader reader) implements ConsumeRecordSource {
         reader.unassign(partition);
     }
 
-    /// A partition may end in batches that hold no record for consumers.
+    /// Uses the reader's position, because a partition may end in batches that contain no records
+    /// for consumers.
     @Override
     public void removeCompleted(Map<TopicPartition, Long> endOffsets) {
         endOffsets
@@ -66,7 +69,7 @@ record PartitionRecordSource(Reader reader) implements ConsumeRecordSource {
 
     @Override
     public void finish() {
-        // Nobody remembers how far it got.
+        // There are no offsets to commit.
     }
 
     @Override

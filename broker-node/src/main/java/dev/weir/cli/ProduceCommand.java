@@ -28,7 +28,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/// `weir produce`: a record a line.
+/// The `weir produce` command, which sends each line of files or standard input as a record.
 @Command(
         name = "produce",
         description = {
@@ -51,10 +51,10 @@ final class ProduceCommand extends ClientCommand {
     /// The upper bound of `max.message.bytes`. The producer checks the topic's own limit.
     private static final int MAX_RECORD_BYTES = 32 * 1024 * 1024;
 
-    /// Above the delivery timeout, which ends every record.
+    /// Longer than the producer's delivery timeout, by which every record has succeeded or failed.
     private static final Duration FLUSH_TIMEOUT = Duration.ofMinutes(5);
 
-    /// How long SIGTERM and Ctrl-C wait for the answers to what was sent.
+    /// How long SIGTERM and Ctrl-C wait for outstanding acknowledgements.
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
     @Parameters(index = "0", paramLabel = "TOPIC")
@@ -64,7 +64,7 @@ final class ProduceCommand extends ClientCommand {
             index = "1..*",
             paramLabel = "FILE",
             arity = "0..*",
-            description = "Default: standard input, which is - among others.")
+            description = "The files to read; - means standard input. Default: standard input.")
     private List<Path> files = List.of();
 
     @ArgGroup private @Nullable KeyOptions keys;
@@ -73,14 +73,14 @@ final class ProduceCommand extends ClientCommand {
             names = "--null-value",
             paramLabel = "TEXT",
             description =
-                    "A value that is TEXT is none: in a compacted topic it deletes its key. '' has"
-                            + " empty values be none.")
+                    "Send a null value (a tombstone in a compacted topic) if the value equals TEXT."
+                            + " Use '' to send empty values as null.")
     private @Nullable String nullValue;
 
     @Option(
             names = "--header",
             paramLabel = "NAME=VALUE",
-            description = "A header of every record. May be given several times.")
+            description = "Add this header to every record. May be repeated.")
     private List<String> headers = List.of();
 
     @ArgGroup private @Nullable DelimiterOptions delimiterOptions;
@@ -88,46 +88,53 @@ final class ProduceCommand extends ClientCommand {
     @Option(
             names = "--crlf",
             description =
-                    "For files from Windows: the \\r at the end of a line, and a byte order mark at"
-                            + " the start of a file, are no part of the records.")
+                    "Strip the \\r"
+                        + " at the end of each line and the byte order mark at the start of each"
+                        + " file, as found in Windows files.")
     private boolean crlf;
 
     @Option(
             names = "--acks",
             paramLabel = "all|leader|none",
             defaultValue = "all",
-            description = "When a record counts as delivered. Default: ${DEFAULT-VALUE}.")
+            description =
+                    "The acknowledgements to wait for before a record counts as delivered. Default:"
+                            + " ${DEFAULT-VALUE}.")
     private Acks acks = Acks.ALL;
 
     @Option(
             names = "--partition",
             paramLabel = "P",
-            description = "Default: by key; without a key the producer spreads.")
+            description =
+                    "Send all records to this partition. Default: partition by key, and spread"
+                            + " records without a key.")
     private @Nullable Integer partition;
 
     @Option(
             names = "--compression",
             paramLabel = "CODEC",
             defaultValue = "none",
-            description = "none, gzip, snappy, lz4 or zstd. Default: ${DEFAULT-VALUE}.")
+            description =
+                    "The compression codec: none, gzip, snappy, lz4 or zstd. Default:"
+                            + " ${DEFAULT-VALUE}.")
     private Compression compression = Compression.NONE;
 
     @Option(
             names = "--verbose",
-            description = "Prints 'PARTITION OFFSET' on standard output for each record.")
+            description = "Print 'PARTITION OFFSET' on standard output for each record.")
     private boolean verbose;
 
     private volatile @Nullable ProduceDeliveryTracker deliveries;
     private volatile boolean isStopping;
     private volatile boolean isDone;
 
-    /// Where keys are from; one of them.
+    /// The mutually exclusive options that determine record keys.
     static final class KeyOptions {
         @Option(
                 names = "--key-separator",
                 paramLabel = "S",
                 description =
-                        "What is before its first occurrence in a line is the record's key. Knows"
+                        "Split each line into key and value at the first occurrence of S. Supports"
                                 + " \\t, \\0 and the other escapes of 'weir consume --format'.")
         private @Nullable String separator;
 
@@ -138,22 +145,24 @@ final class ProduceCommand extends ClientCommand {
                 names = "--delete-key",
                 paramLabel = "KEY",
                 description =
-                        "Sends a record of this key without a value, which deletes the key in a"
-                                + " compacted topic. Reads no input. May be given several times.")
+                        "Send a tombstone for this key, which deletes it from a compacted topic. No"
+                                + " input is read. May be repeated.")
         private List<String> deleted = List.of();
     }
 
-    /// Where a record ends; one of them.
+    /// The mutually exclusive options that split the input into records.
     static final class DelimiterOptions {
         @Option(
                 names = "--delimiter",
                 paramLabel = "BYTE",
-                description = "Ends a record in place of a newline: '\\0' for 'find -print0'.")
+                description =
+                        "Split records at this byte instead of at newlines, for example '\\0' for"
+                                + " 'find -print0'.")
         private @Nullable String delimiter;
 
         @Option(
                 names = "--whole-file",
-                description = "A FILE, or all of standard input, is one record.")
+                description = "Send each FILE, or all of standard input, as one record.")
         private boolean isWholeFile;
     }
 
@@ -193,7 +202,7 @@ final class ProduceCommand extends ClientCommand {
         var separator = keys == null ? null : keys.separator;
         if (separator != null && separator.isEmpty()) {
             throw new CommandFailedException(
-                    "--key-separator is empty: name what ends a key, or leave the option out");
+                    "--key-separator is empty: specify a separator, or omit the option");
         }
         var key = keys == null ? null : keys.key;
         return new RecordParser(
@@ -213,7 +222,7 @@ final class ProduceCommand extends ClientCommand {
         var delimiterBytes = EscapeSequences.unescape("--delimiter", delimiter);
         if (delimiterBytes.length != 1) {
             throw new CommandFailedException(
-                    "--delimiter '" + delimiter + "': use one byte, as '\\0'");
+                    "--delimiter '" + delimiter + "': use a single byte, such as '\\0'");
         }
         return new ProduceInputReader.Format(
                 delimiterOptions != null && delimiterOptions.isWholeFile,
@@ -236,13 +245,13 @@ final class ProduceCommand extends ClientCommand {
                         .anyMatch(policy -> policy.contains("compact"));
         if (keys != null && !keys.deleted.isEmpty() && !isCompacted) {
             err().printf(
-                            "hint: topic %s is not compacted: its readers see that the key has no"
-                                    + " value, its older records stay%n",
+                            "hint: topic %s is not compacted: consumers receive the tombstone, but"
+                                    + " older records with the key are kept%n",
                             topic);
         }
     }
 
-    /// @return bytes read
+    /// Sends all input records and returns their total size in bytes.
     private long sendAll(
             ProduceInputReader input,
             RecordParser parser,
@@ -272,7 +281,8 @@ final class ProduceCommand extends ClientCommand {
         return 0;
     }
 
-    /// The input's end was not reached: who tries again must know what not to send twice.
+    /// Builds the error for a failure before the end of the input. It states how many records were
+    /// stored, so that a retry can avoid duplicates.
     private static RuntimeException earlyFailure(
             RuntimeException e,
             ProduceInputReader input,
@@ -284,19 +294,19 @@ final class ProduceCommand extends ClientCommand {
             return e;
         }
         producer.flush(FLUSH_TIMEOUT);
-        // A line that is too long, or has no key, is named already.
+        // Errors for a line that is too long or has no key already include the location.
         var location = e instanceof CommandFailedException ? "" : input.location() + ": ";
         var sent = tracker.sent();
         var stored =
                 sent == 0
                         ? ""
-                        : "; of the %d record(s) before it %s"
+                        : "; of the %d record(s) before it, %s"
                                 .formatted(
                                         sent,
                                         tracker.acknowledged() == sent
                                                 ? "all are stored"
                                                 : tracker.acknowledged()
-                                                        + " are stored for certain");
+                                                        + " are known to be stored");
         return new CommandFailedException(location + CliErrorHandler.describe(e) + stored, e);
     }
 
@@ -304,14 +314,14 @@ final class ProduceCommand extends ClientCommand {
             Producer producer, ProduceDeliveryTracker tracker, ProduceInputReader input) {
         if (!producer.flush(FLUSH_TIMEOUT)) {
             throw new CommandFailedException(
-                    "not everything was acknowledged in "
+                    "some records were not acknowledged within "
                             + FLUSH_TIMEOUT.toMinutes()
                             + " minutes: see the node's log");
         }
         var failed = tracker.failure();
         if (failed != null) {
             throw new CommandFailedException(
-                    "%s: %s; %d record(s) are stored for certain, others from there on perhaps"
+                    "%s: %s; %d record(s) are known to be stored, and others from that point on may be"
                             .formatted(
                                     input.location(failed.number()),
                                     CliErrorHandler.describe(failed.cause()),
@@ -320,7 +330,8 @@ final class ProduceCommand extends ClientCommand {
         }
     }
 
-    /// SIGTERM or Ctrl-C: what was sent is answered still, and who stopped it hears how far it got.
+    /// Handles SIGTERM and Ctrl-C: waits briefly for outstanding acknowledgements and reports how
+    /// many records were sent.
     private void stop(Producer producer, ProduceDeliveryTracker tracker) {
         if (isDone) {
             return;
@@ -349,7 +360,7 @@ final class ProduceCommand extends ClientCommand {
     }
 
     private String describePending(ProduceDeliveryTracker tracker) {
-        return "%d record(s) have no answer yet: 'weir explain partition %s P' says who is waited for"
+        return "%d record(s) are not acknowledged yet: 'weir explain partition %s P' shows what they are waiting for"
                 .formatted(tracker.sent() - tracker.acknowledged(), topic);
     }
 
@@ -397,7 +408,8 @@ final class ProduceCommand extends ClientCommand {
                         outcomeLabel());
     }
 
-    /// What became of the records: nobody acknowledges them with `acks=none`.
+    /// Returns the label for completed records. With `acks=none` they are only sent, not
+    /// acknowledged.
     private String outcomeLabel() {
         return acks == Acks.NONE ? "sent" : "acknowledged";
     }

@@ -13,12 +13,15 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
-/// What became of the records that `weir produce` sent. One thread sends; any reads.
+/// Sends the records of `weir produce` and tracks how many were acknowledged and which failed
+/// first.
+///
+/// Only one thread may send. Any thread may read the results.
 final class ProduceDeliveryTracker {
 
-    /// The first record that was not stored.
+    /// The first record that failed.
     ///
-    /// @param number counted from 1 on, in the order of sending
+    /// @param number the record's position in send order, starting at 1
     record Failure(ClientException cause, long number) {}
 
     private final Producer producer;
@@ -27,10 +30,12 @@ final class ProduceDeliveryTracker {
     private final AtomicLong acknowledged = new AtomicLong();
     private final AtomicReference<@Nullable Failure> failure = new AtomicReference<>();
 
-    /// Of the thread that looks for what is waited for.
+    /// The count at the previous call of [#isStalled]. Accessed only by the thread that calls it.
     private long lastAcknowledged = -1;
 
-    /// @param onReceipt told of every record that is stored, on the producer's thread
+    /// Creates a tracker.
+    ///
+    /// @param onReceipt called on the producer's thread for every stored record
     ProduceDeliveryTracker(Producer producer, Consumer<Receipt> onReceipt) {
         this.producer = producer;
         this.onReceipt = onReceipt;
@@ -63,12 +68,13 @@ final class ProduceDeliveryTracker {
         return failure.get();
     }
 
-    /// What the last attempt to store a record failed with, while the producer goes on trying.
+    /// Returns the error of the last failed attempt while the producer is still retrying.
     Optional<ClientException> lastFailure() {
         return producer.lastFailure();
     }
 
-    /// Whether records wait for an answer, and none came since this was asked last. One thread.
+    /// Returns whether records are outstanding and none was acknowledged since the previous call.
+    /// Must always be called from the same thread.
     boolean isStalled() {
         var now = acknowledged.get();
         var isStalled = now == lastAcknowledged && now < sent.get();

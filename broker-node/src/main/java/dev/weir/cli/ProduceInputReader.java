@@ -17,22 +17,22 @@ import java.util.Deque;
 import java.util.List;
 import java.util.TreeMap;
 
-/// What `weir produce` reads: files one after the other, or standard input, a record a line or a
-/// record a file. Used by one thread.
+/// Reads the input of `weir produce` from a sequence of files or standard input, returning one
+/// record per line or per file. Not thread-safe.
 final class ProduceInputReader implements AutoCloseable {
 
-    /// How the bytes become records.
+    /// Describes how the input is split into records.
     ///
-    /// @param isWholeFile a file, or all of standard input, is one record
-    /// @param delimiter ends a line
-    /// @param isCrlf a `\r` at the end of a line, and a byte order mark, are no part of a record
-    /// @param maxRecordBytes longest one taken
+    /// @param isWholeFile whether each file, or all of standard input, is one record
+    /// @param delimiter the byte that ends a line
+    /// @param isCrlf whether to strip a trailing `\r` and a leading byte order mark
+    /// @param maxRecordBytes the maximum record size
     record Format(boolean isWholeFile, byte delimiter, boolean isCrlf, int maxRecordBytes) {}
 
     private static final byte[] UTF_8_BOM = {(byte) 0xEF, (byte) 0xBB, (byte) 0xBF};
     private static final byte[] UTF_16_LE_BOM = {(byte) 0xFF, (byte) 0xFE};
 
-    /// As other programs name it among files.
+    /// The conventional file name for standard input.
     private static final Path STANDARD_INPUT = Path.of("-");
 
     private static final byte[] UTF_16_BE_BOM = {(byte) 0xFE, (byte) 0xFF};
@@ -42,7 +42,7 @@ final class ProduceInputReader implements AutoCloseable {
     private final boolean hasMultipleFiles;
     private final Deque<Path> files;
 
-    /// Which record is the first of each file, counted from 1 through all of them.
+    /// Maps the number of each file's first record, counted from 1 across all files, to the file.
     private final TreeMap<Long, Path> starts = new TreeMap<>();
 
     private long records;
@@ -51,8 +51,10 @@ final class ProduceInputReader implements AutoCloseable {
     private boolean isStandardInputPending;
     private boolean isHintGiven;
 
-    /// @param files none: standard input
-    /// @param err for a hint about what looks unintended
+    /// Creates a reader.
+    ///
+    /// @param files the files to read, or an empty list for standard input
+    /// @param err receives hints about input that looks unintended
     ProduceInputReader(List<Path> files, Format format, PrintWriter err) {
         this.format = format;
         this.err = err;
@@ -61,9 +63,9 @@ final class ProduceInputReader implements AutoCloseable {
         this.isStandardInputPending = files.isEmpty();
     }
 
-    /// The next record's bytes, or null at the end.
+    /// Returns the next record's bytes, or null at the end of the input.
     ///
-    /// @throws CommandFailedException when they are too many, or a file is not there
+    /// @throws CommandFailedException if the record is too large or a file does not exist
     byte @Nullable [] next() throws IOException {
         while (true) {
             if (lines == null && !open()) {
@@ -84,20 +86,20 @@ final class ProduceInputReader implements AutoCloseable {
         } catch (IOException e) {
             if (starts.isEmpty() && "Bad file descriptor".equals(e.getMessage())) {
                 throw new CommandFailedException(
-                        "standard input is closed: name a FILE, or open it", e);
+                        "standard input is closed: specify a FILE, or redirect the input", e);
             }
             throw e;
         }
     }
 
-    /// Where the record that [#next] brought last is, for a message.
+    /// Describes the location of the record that [#next] returned last, for messages.
     String location() {
         return location(records);
     }
 
-    /// Where a record is, for a message.
+    /// Describes the location of a record, for messages.
     ///
-    /// @param record counted from 1 on
+    /// @param record the record's number, starting at 1
     String location(long record) {
         var start = starts.floorEntry(record);
         if (format.isWholeFile()) {
@@ -123,8 +125,8 @@ final class ProduceInputReader implements AutoCloseable {
             if (ProgressLine.isTerminal(0) && ProgressLine.isTerminal(2)) {
                 err.println(
                         format.isWholeFile()
-                                ? "all that comes becomes one record; Ctrl-D ends"
-                                : "each line becomes a record; Ctrl-D ends");
+                                ? "all input becomes one record; finish with Ctrl-D"
+                                : "each line becomes a record; finish with Ctrl-D");
             }
             in = new FileInputStream(FileDescriptor.in);
         } else if (files.isEmpty()) {
@@ -143,13 +145,16 @@ final class ProduceInputReader implements AutoCloseable {
             return new FileInputStream(FileDescriptor.in);
         }
         if (Files.isDirectory(file)) {
-            throw new CommandFailedException(file + " is a directory: name a file");
+            throw new CommandFailedException(file + " is a directory: specify a file");
         }
         try {
             return Files.newInputStream(file);
         } catch (NoSuchFileException e) {
             throw new CommandFailedException(
-                    "there is no file " + file + ": give another, or - for standard input", e);
+                    "there is no file "
+                            + file
+                            + ": specify an existing file, or - for standard input",
+                    e);
         }
     }
 
@@ -158,7 +163,7 @@ final class ProduceInputReader implements AutoCloseable {
         var bytes = source == null ? new byte[0] : source.readNBytes(format.maxRecordBytes() + 1);
         if (bytes.length > format.maxRecordBytes()) {
             throw new CommandFailedException(
-                    "%s is longer than %d bytes, the largest record: split it"
+                    "%s is longer than %d bytes, the maximum record size: split it"
                             .formatted(location(records + 1), format.maxRecordBytes()));
         }
         close();
@@ -184,20 +189,18 @@ final class ProduceInputReader implements AutoCloseable {
         return line;
     }
 
-    /// Tells the user, once, that his lines end in CR or begin with a byte order mark: both are
-    /// stored as part of the records, where consumers seldom expect them.
+    /// Prints a one-time hint if the input has CRLF line endings or a byte order mark. Both are
+    /// stored in the records, where consumers rarely expect them.
     private void hint(byte[] line, boolean endsInReturn) {
         String hint = null;
         if (startsWith(line, UTF_16_LE_BOM) || startsWith(line, UTF_16_BE_BOM)) {
-            hint =
-                    "the input looks like UTF-16: 'iconv -f UTF-16 -t UTF-8' makes text of it that"
-                            + " others read";
+            hint = "the input looks like UTF-16: convert it with 'iconv -f UTF-16 -t UTF-8'";
         } else if (startsWith(line, UTF_8_BOM)) {
             hint =
                     "the input begins with a byte order mark, which is part of the first record:"
-                            + " --crlf leaves it out";
+                            + " --crlf strips it";
         } else if (endsInReturn) {
-            hint = "lines end in \\r\\n, and the \\r is part of the records: --crlf leaves it out";
+            hint = "lines end in \\r\\n, and the \\r is part of the records: --crlf strips it";
         }
         if (hint != null && !isHintGiven) {
             isHintGiven = true;

@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/// One line that is written over itself, from the third second on, and only where standard error is
-/// a terminal: a script's log gets none of it. Used by one thread.
+/// A progress line on standard error that is updated in place. It appears after two seconds, and
+/// only if standard error is a terminal, so that it stays out of logs. Not thread-safe.
 final class ProgressLine {
 
     private static final long INITIAL_DELAY_NS = TimeUnit.SECONDS.toNanos(2);
@@ -27,7 +27,7 @@ final class ProgressLine {
         this.nextNs = System.nanoTime() + INITIAL_DELAY_NS;
     }
 
-    /// Shows the line if it is time. Cheap enough to call for each record.
+    /// Redraws the line if an update is due. Cheap enough to call for each record.
     void update(Supplier<String> line) {
         if (!isTerminal) {
             return;
@@ -42,7 +42,7 @@ final class ProgressLine {
         err.flush();
     }
 
-    /// Removes the line; what follows is printed in its place.
+    /// Erases the line, so that later output takes its place.
     void done() {
         if (isShown) {
             err.print(CLEAR);
@@ -51,12 +51,13 @@ final class ProgressLine {
         }
     }
 
-    /// What to print before a line, so that it does not stand behind one of these.
+    /// Returns the escape sequence that erases a progress line, to print before other output. Empty
+    /// if standard error is not a terminal.
     static String clear() {
         return isTerminal(2) ? CLEAR : "";
     }
 
-    /// Whether a descriptor of this process is a terminal.
+    /// Returns whether a file descriptor of this process refers to a terminal.
     static boolean isTerminal(int descriptor) {
         try {
             var target =

@@ -14,13 +14,14 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 
-/// `weir proto`: what a program in another language is generated from.
+/// The `weir proto` command, which exports the `.proto` files of the gRPC API for generating
+/// clients in other languages.
 @Command(
         name = "proto",
         mixinStandardHelpOptions = true,
         description = {
-            "Writes the .proto files of this version into a directory, with all that they import"
-                    + " but google/protobuf, which every protoc has. Prints their names."
+            "Writes this version's .proto files and their imports to a directory, and prints their"
+                    + " paths. The google/protobuf files are omitted because protoc includes them."
         },
         footer = {
             "",
@@ -30,7 +31,7 @@ import java.util.concurrent.Callable;
         })
 final class ProtoCommand implements Callable<Integer> {
 
-    /// Each is a resource of this name.
+    /// The files to export, as classpath resource names.
     static final List<String> FILES =
             List.of(
                     "google/rpc/error_details.proto",
@@ -46,7 +47,9 @@ final class ProtoCommand implements Callable<Integer> {
 
     @Parameters(
             paramLabel = "DIR",
-            description = "Made if it is not there. Files of these names in it are replaced.")
+            description =
+                    "The output directory, created if necessary. Existing files with the same names"
+                            + " are overwritten.")
     private Path directory = Path.of("");
 
     @Spec

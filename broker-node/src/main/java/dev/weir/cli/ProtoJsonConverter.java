@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
 import java.util.HexFormat;
 import java.util.List;
 
-/// An answer of the API as JSON in this program's own words: names as in the API's own JSON, but
-/// 64-bit numbers as numbers, ids as text, and fields that are zero or empty there as well.
+/// Converts protobuf API responses to the CLI's JSON output. Field names follow protobuf's JSON
+/// mapping, but 64-bit integers are written as numbers, ids as hexadecimal strings, and fields with
+/// default values are included.
 final class ProtoJsonConverter {
 
     private ProtoJsonConverter() {}
@@ -46,7 +47,7 @@ final class ProtoJsonConverter {
         };
     }
 
-    /// An id as everywhere in this program: hexadecimal digits; null for none.
+    /// Formats an id as hexadecimal digits, as everywhere in the CLI. Returns null for an empty id.
     static @Nullable String id(ByteString bytes) {
         return bytes.isEmpty() ? null : HexFormat.of().formatHex(bytes.toByteArray());
     }

@@ -35,16 +35,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 
-/// `weir quickstart`: the promise of this program, shown in a few seconds.
+/// The `weir quickstart` command, a short demonstration that starts a three-node cluster, kills a
+/// partition leader while producing, and verifies that no record was lost.
 @Command(
         name = "quickstart",
         mixinStandardHelpOptions = true,
         description = {
-            "Starts three nodes in a temporary directory, produces each line of FILE (or of a text"
-                    + " of its own) as a record, kills the partition's leader with kill -9 in the"
-                    + " middle, goes on with the two that are left, consumes everything and"
-                    + " compares it byte for byte.",
-            "Exit code 0 means: nothing was lost, nothing was stored twice, everything is in order."
+            "Starts three nodes in a temporary directory and produces each line of FILE (or of a"
+                + " sample text) as a record. Midway it kills the partition leader with kill -9 and"
+                + " continues with the other two nodes. Finally it consumes all records and"
+                + " compares them with the input byte for byte.",
+            "Exit code 0 means that no record was lost, duplicated or reordered."
         },
         footer = {"", "Examples:", "  weir quickstart", "  weir quickstart /usr/share/dict/words"})
 final class QuickstartCommand implements Callable<Integer> {
@@ -56,7 +57,8 @@ final class QuickstartCommand implements Callable<Integer> {
     private static final Duration FLUSH_TIMEOUT = Duration.ofMinutes(3);
     private static final Duration POLL_TIMEOUT = Duration.ofSeconds(30);
 
-    /// A node that lives for seconds does not earn back what the optimising compiler costs.
+    /// Disables the optimizing JIT compiler, which does not pay off in a node that runs for only
+    /// seconds.
     private static final List<String> SHORT_LIVED_JVM_OPTIONS = List.of("-XX:TieredStopAtLevel=1");
 
     private static final int SAMPLE_LINES = 20_000;
@@ -65,7 +67,7 @@ final class QuickstartCommand implements Callable<Integer> {
     @Parameters(
             paramLabel = "FILE",
             arity = "0..1",
-            description = "A text. Default: one of its own.")
+            description = "The text file to produce. Default: a generated sample.")
     private @Nullable Path file;
 
     @Spec
@@ -75,7 +77,7 @@ final class QuickstartCommand implements Callable<Integer> {
     private final AckTimeline timeline = new AckTimeline();
     private final AtomicReference<@Nullable ClientException> failure = new AtomicReference<>();
 
-    /// The topic that is used, and who is killed.
+    /// The topic to use and the id of its leader, which will be killed.
     private record Scenario(String topic, int leader) {}
 
     @Override
@@ -83,7 +85,7 @@ final class QuickstartCommand implements Callable<Integer> {
         var lines = readLines();
         if (lines.size() < 4) {
             throw new CommandFailedException(
-                    "the text has fewer than four lines: give a longer one");
+                    "the text has fewer than four lines: use a longer file");
         }
         var directory = Files.createTempDirectory("weir-quickstart-");
         var configs = DevClusterDirectory.prepare(directory, NODES, NODES, 0);
@@ -101,8 +103,8 @@ final class QuickstartCommand implements Callable<Integer> {
         return 0;
     }
 
-    /// Makes topics until one's leader is not the active controller, which is what a user's
-    /// partitions are like most of the time.
+    /// Creates topics until one has a leader other than the active controller, which is the typical
+    /// case for a partition.
     private Scenario prepare(WeirClient client, LocalCluster cluster) {
         for (var i = 1; i <= MAX_TOPICS; i++) {
             var name = i == 1 ? TOPIC : TOPIC + "-" + i;
@@ -112,14 +114,17 @@ final class QuickstartCommand implements Callable<Integer> {
             while (partition.isr().size() < NODES || partition.leader().isEmpty()) {
                 if (System.nanoTime() - deadlineNs > 0) {
                     throw new CommandFailedException(
-                            "the replicas of %s do not get in sync: %s".formatted(name, partition));
+                            "timed out waiting for the replicas of %s to be in sync: %s"
+                                    .formatted(name, partition));
                 }
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
                 partition = client.admin().describeTopic(name).partitions().getFirst();
             }
             var leader = partition.leader().getAsInt();
             if (client.admin().describeCluster().controllerId().orElse(leader) != leader) {
-                printStatus("made topic %s on all of them; node %d leads it", name, leader);
+                printStatus(
+                        "created topic %s with a replica on each node; node %d is the leader",
+                        name, leader);
                 return new Scenario(name, leader);
             }
         }
@@ -133,7 +138,7 @@ final class QuickstartCommand implements Callable<Integer> {
             for (var line = reader.next(); line != null; line = reader.next()) {
                 if (lines.size() == MAX_LINES) {
                     throw new CommandFailedException(
-                            "the text has more than " + MAX_LINES + " lines: give a shorter one");
+                            "the text has more than " + MAX_LINES + " lines: use a shorter file");
                 }
                 lines.add(line);
             }
@@ -149,14 +154,17 @@ final class QuickstartCommand implements Callable<Integer> {
             return Files.newInputStream(file);
         } catch (NoSuchFileException e) {
             throw new CommandFailedException(
-                    "there is no file " + file + ": give another, or none", e);
+                    "there is no file "
+                            + file
+                            + ": specify an existing file, or omit it to use a sample text",
+                    e);
         }
     }
 
-    /// Sends all lines. The leader dies when a quarter of them is acknowledged, with others on
-    /// their way and the last quarter not yet sent.
+    /// Sends all lines. The leader is killed when the first quarter is acknowledged, the middle
+    /// half is in flight, and the last quarter is not yet sent.
     ///
-    /// @return how long no acknowledgement came
+    /// @return the failover time in nanoseconds
     private long produce(
             WeirClient client, List<byte[]> lines, LocalCluster cluster, Scenario scenario) {
         long killedNs;
@@ -164,7 +172,7 @@ final class QuickstartCommand implements Callable<Integer> {
             var quarter = lines.size() / 4;
             send(producer, scenario, lines.subList(0, quarter));
             awaitAcknowledged(quarter);
-            // The next ones are on their way, or not even that, when the leader dies.
+            // These records are in flight or still buffered when the leader is killed.
             send(producer, scenario, lines.subList(quarter, 3 * quarter));
             killedNs = System.nanoTime();
             cluster.node(scenario.leader()).kill();
@@ -174,7 +182,7 @@ final class QuickstartCommand implements Callable<Integer> {
             send(producer, scenario, lines.subList(3 * quarter, lines.size()));
             if (!producer.flush(FLUSH_TIMEOUT)) {
                 throw new CommandFailedException(
-                        "not everything was acknowledged: see server.log beside "
+                        "timed out waiting for acknowledgements: see server.log next to "
                                 + cluster.config(1));
             }
         }
@@ -238,7 +246,8 @@ final class QuickstartCommand implements Callable<Integer> {
         out.printf("unavailable for %.0f ms%n", failoverNs / 1e6);
         out.flush();
         printStatus(
-                "go on with 'weir dev': it runs such a cluster, and names the page that shows it");
+                "next, try 'weir dev': it keeps a cluster like this running and prints the URL of"
+                        + " its web console");
     }
 
     private static void compare(Reader reader, List<byte[]> lines) {
@@ -247,7 +256,7 @@ final class QuickstartCommand implements Callable<Integer> {
             var records = reader.poll(POLL_TIMEOUT);
             if (records.isEmpty()) {
                 throw new CommandFailedException(
-                        "no record came after number " + next + ": see the node's log");
+                        "timed out after consuming " + next + " records: see the node's log");
             }
             for (var fetched : records) {
                 var value = fetched.record().value();

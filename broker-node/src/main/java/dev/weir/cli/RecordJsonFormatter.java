@@ -13,25 +13,25 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.util.Base64;
 
-/// A record as a line of JSON. Bytes that are UTF-8 are a string under their name, others are
-/// base64 under their name with `Base64` behind it; null is null.
+/// Formats a record as one line of JSON. A key or value that is valid UTF-8 is written as a string;
+/// otherwise it is Base64-encoded and the field name gets the suffix `Base64`. A null key or value
+/// is written as null.
 final class RecordJsonFormatter {
 
     private RecordJsonFormatter() {}
 
-    /// Writes the line.
     static void write(OutputStream out, int partition, Record record) throws IOException {
         out.write(line(partition, record));
     }
 
-    /// The line, with its newline.
+    /// Returns the record as a line of UTF-8 JSON, including the newline.
     static byte[] line(int partition, Record record) {
         var json = JsonBuilder.object().put("partition", partition);
         put(json, record);
         return (json + "\n").getBytes(UTF_8);
     }
 
-    /// A record without its partition.
+    /// Returns the record as JSON without its partition.
     static JsonBuilder of(Record record) {
         var json = JsonBuilder.object();
         put(json, record);

@@ -14,10 +14,10 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/// How `consume` writes a record: literal bytes and `%` fields. Keys and values are written as they
-/// are, byte for byte; a null one writes nothing.
+/// Writes records according to the `--format` string of `weir consume`, which consists of literal
+/// text and `%` fields. Keys and values are written byte for byte; a null one produces no output.
 ///
-/// | field | what |
+/// | Field | Output |
 /// |---|---|
 /// | `%k` | key |
 /// | `%v` | value |
@@ -30,7 +30,7 @@ import java.util.List;
 /// Escapes are `\n`, `\t`, `\r`, `\0`, `\\` and `\xHH`.
 final class RecordLineFormatter {
 
-    /// What is written at one place of the line.
+    /// One element of a parsed format string.
     private sealed interface Part {
         record Literal(ByteBuffer bytes) implements Part {}
 
@@ -50,7 +50,9 @@ final class RecordLineFormatter {
         this.parts = List.copyOf(parts);
     }
 
-    /// @throws CommandFailedException when a field or an escape is unknown
+    /// Parses a format string.
+    ///
+    /// @throws CommandFailedException if a field or an escape is unknown
     static RecordLineFormatter parse(String text) {
         var parts = new ArrayList<Part>();
         var literal = new ByteArrayOutputStream();
@@ -130,7 +132,7 @@ final class RecordLineFormatter {
         }
     }
 
-    /// The field, or null for a percent sign.
+    /// Returns the field for the letter at `index`, or null for a literal percent sign.
     private static Part.@Nullable Field field(String text, int index) {
         var letter = index < text.length() ? text.charAt(index) : ' ';
         return switch (letter) {

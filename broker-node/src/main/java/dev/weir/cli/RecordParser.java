@@ -12,14 +12,15 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
 
-/// Makes the records of `weir produce` of the bytes that it reads.
+/// Converts the input lines of `weir produce` into producer records, applying the key, header and
+/// null-value options.
 ///
-/// @param partition null: the producer chooses
-/// @param key of every record; null: by the separator, or none
-/// @param keySeparator what is before its first occurrence is the key; null: there is none
-/// @param nullValue a value with these bytes is none; null: every value is one
-/// @param headers of every record
-@SuppressWarnings("ArrayRecordComponent") // nobody compares forms
+/// @param partition the target partition, or null to let the producer choose
+/// @param key the key of every record, or null
+/// @param keySeparator the bytes whose first occurrence splits a line into key and value, or null
+/// @param nullValue the value that is sent as null, or null to send all values unchanged
+/// @param headers the headers of every record
+@SuppressWarnings("ArrayRecordComponent") // instances are never compared
 record RecordParser(
         String topic,
         @Nullable Integer partition,
@@ -28,7 +29,7 @@ record RecordParser(
         byte @Nullable [] nullValue,
         List<RecordHeader> headers) {
 
-    /// Headers as options give them, `NAME=VALUE`; a name may come twice.
+    /// Parses `NAME=VALUE` options into headers. Names may repeat.
     static List<RecordHeader> headers(List<String> options) {
         return options.stream().map(RecordParser::header).toList();
     }
@@ -41,9 +42,9 @@ record RecordParser(
         return RecordHeader.ofUtf8(option.substring(0, index), option.substring(index + 1));
     }
 
-    /// A record.
+    /// Converts one line to a record.
     ///
-    /// @param location where the bytes are from, for a message
+    /// @param location describes the line's location, for error messages
     ProducerRecord parse(byte[] bytes, Supplier<String> location) {
         var recordKey = key;
         var value = bytes;
@@ -51,7 +52,7 @@ record RecordParser(
             var index = indexOf(bytes, keySeparator);
             if (index < 0) {
                 throw new CommandFailedException(
-                        "%s has no key separator '%s': add one, or leave out --key-separator"
+                        "%s has no key separator '%s': add one, or omit --key-separator"
                                 .formatted(location.get(), EscapeSequences.escape(keySeparator)));
             }
             recordKey = Arrays.copyOfRange(bytes, 0, index);
@@ -60,7 +61,7 @@ record RecordParser(
         return record(recordKey, Arrays.equals(value, nullValue) ? null : value);
     }
 
-    /// The record that deletes a key in a compacted topic.
+    /// Returns a tombstone, which deletes the key from a compacted topic.
     ProducerRecord tombstone(String deletedKey) {
         return record(deletedKey.getBytes(UTF_8), null);
     }

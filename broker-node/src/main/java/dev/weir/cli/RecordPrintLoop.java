@@ -13,12 +13,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/// The loop of `weir consume` from a source to the output. One thread, but for [#stop].
+/// The main loop of `weir consume`, which polls a source and writes its records to the output until
+/// a limit is reached or it is stopped. Not thread-safe, except for [#stop].
 final class RecordPrintLoop {
 
     private static final Duration IDLE_POLL_TIMEOUT = Duration.ofSeconds(1);
 
-    /// How a record is written.
+    /// Writes one record to the output.
     interface Formatter {
         void write(OutputStream out, int partition, Record record) throws IOException;
     }
@@ -32,7 +33,10 @@ final class RecordPrintLoop {
     private volatile boolean isStopped;
     private long written;
 
-    /// @param endOffsets where to stop; shrinks as partitions reach it. null: only when told to
+    /// Creates the loop.
+    ///
+    /// @param endOffsets the exclusive end offset of each partition, removed from the map when
+    ///   reached; null to consume indefinitely
     RecordPrintLoop(
             ConsumeRecordSource source,
             OutputStream out,
@@ -48,7 +52,7 @@ final class RecordPrintLoop {
         this.progress = progress;
     }
 
-    /// Ends the loop soon. Any thread.
+    /// Asks the loop to stop. Thread-safe.
     void stop() {
         isStopped = true;
         source.wakeup();
@@ -61,7 +65,7 @@ final class RecordPrintLoop {
                     && (endOffsets == null || !endOffsets.isEmpty())) {
                 var records = source.poll(Duration.ZERO);
                 if (records.isEmpty()) {
-                    // Nothing is waiting: show what there is before waiting for more.
+                    // No records are buffered, so flush the output before blocking.
                     out.flush();
                     records = source.poll(IDLE_POLL_TIMEOUT);
                 }
@@ -97,7 +101,7 @@ final class RecordPrintLoop {
             endOffsets.remove(partition);
         }
         if (next >= end || written == maxRecords) {
-            // The rest of the batch is not wanted.
+            // Leave the rest of the batch unconsumed.
             source.stop(partition, next);
         }
     }

@@ -14,9 +14,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/// Moves the replicas and state files in a stopped node's data directories into a subdirectory of
-/// each, and gives each directory a new id, so that the cluster treats it as an empty replacement
-/// disk (ADR 0024). Other files stay where they are, and nothing is deleted.
+/// Quarantines a stopped node's replicas for `weir discard-history` (ADR 0024).
+///
+/// It moves the replicas and state files of each data directory into a subdirectory and gives the
+/// directory a new id, so that the cluster treats it as an empty replacement disk. Other files stay
+/// where they are, and nothing is deleted.
 final class ReplicaDiscarder {
 
     /// The prefix of the subdirectories' names.
@@ -32,12 +34,12 @@ final class ReplicaDiscarder {
                         .count();
     }
 
-    /// Moves the contents. Durable on return. After a crash the node refuses to start, and this can
-    /// be repeated.
+    /// Moves the contents. Durable on return. If a crash interrupts it, the node will not start,
+    /// and the operation can be retried.
     ///
     /// @param directories the data directories, the main one first
     /// @param name the name of the new subdirectories; begins with [#PREFIX]
-    /// @throws dev.weir.log.LogException a directory is in use or cannot be written
+    /// @throws dev.weir.log.LogException if a directory is in use or cannot be written
     static void discard(List<Path> directories, String name, UUID clusterId, int nodeId) {
         var disk = new RealDisk();
         var locks = new ArrayList<Disk.Lock>();

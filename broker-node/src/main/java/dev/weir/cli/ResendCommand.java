@@ -20,7 +20,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/// `weir topic resend`.
+/// The `weir topic resend` command, which copies the records that match a filter to another topic,
+/// for example to replay a dead-letter topic.
 @Command(
         name = "resend",
         description = {
@@ -54,7 +55,10 @@ final class ResendCommand extends ClientCommand {
                             + " in the console. Default: all records.")
     private String filter = "";
 
-    @Option(names = "--partition", paramLabel = "P", description = "Default: all.")
+    @Option(
+            names = "--partition",
+            paramLabel = "P",
+            description = "Read only this source partition. Default: all.")
     private @Nullable Integer partition;
 
     @Option(
@@ -76,13 +80,13 @@ final class ResendCommand extends ClientCommand {
                     "Stop before the first record at or after T: " + TimestampParser.SYNTAX_HELP)
     private @Nullable String beforeTimestamp;
 
-    @Option(names = "--dry-run", description = "Counts the matching records, and sends nothing.")
+    @Option(names = "--dry-run", description = "Count the matching records, and send nothing.")
     private boolean dryRun;
 
-    /// Decides which topic an unknown-topic error names.
+    /// Whether an unknown-topic error refers to the target rather than the source.
     private boolean isCheckingTarget;
 
-    /// The range and the totals of one source partition.
+    /// The offset range and counters of one source partition.
     private static final class Task {
         final TopicPartition source;
         long nextOffset;
@@ -140,7 +144,8 @@ final class ResendCommand extends ClientCommand {
         }
     }
 
-    /// Fixes all ranges first, so that records which return to the source are not sent again.
+    /// Determines all offset ranges up front, so that records that come back to the source topic
+    /// are not sent again.
     private List<Task> plan(WeirClient client) {
         var end =
                 beforeTimestamp == null

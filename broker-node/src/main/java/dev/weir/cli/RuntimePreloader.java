@@ -25,8 +25,9 @@ import java.util.concurrent.Executors;
 import javax.crypto.Cipher;
 import javax.net.ssl.SSLContext;
 
-/// Loads everything that the JVM and the libraries would otherwise read from the unpacked files on
-/// first use. Afterwards a node keeps working if a cache cleaner deletes those files.
+/// Preloads the native libraries and resources that the JVM would otherwise read from the binary's
+/// unpacked files on first use, so that a node keeps working if a cache cleaner deletes those
+/// files.
 ///
 /// Classes need no preloading, because the JVM keeps their files open. A node starts no processes.
 final class RuntimePreloader {

@@ -16,11 +16,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.TreeMap;
 
-/// `weir topic salvage`.
+/// The `weir topic salvage` command, which brings a partition back online after all of its replicas
+/// have lost files, keeping every record that any replica still has.
 @Command(
         name = "salvage",
         description = {
-            "Brings back partitions that have no leader because all replicas have lost files.",
+            "Recovers partitions that have no leader because all of their replicas have lost"
+                    + " files.",
             "Keeps every record that any replica still has, and shows the offsets that are lost."
                     + " Consumers skip them, and they are never reused.",
             "Reads each partition completely. Without --execute it only shows the plan."
@@ -41,7 +43,7 @@ final class SalvageCommand extends ClientCommand {
     @Option(
             names = "--partition",
             paramLabel = "P",
-            description = "Default: all that have no leader.")
+            description = "Salvage only this partition. Default: all partitions without a leader.")
     private @Nullable Integer partition;
 
     @Option(names = "--execute", description = "Salvage the partitions. This cannot be undone.")
@@ -50,8 +52,8 @@ final class SalvageCommand extends ClientCommand {
     @Option(
             names = "--ignore-unavailable",
             description =
-                    "Execute although a replica is unavailable, and give up the records that only"
-                            + " it has.")
+                    "Execute even if a replica is unavailable. Records that only that replica has"
+                            + " are lost.")
     private boolean ignoreUnavailable;
 
     @Override
@@ -132,8 +134,8 @@ final class SalvageCommand extends ClientCommand {
         }
         if (result.skippedOffsets() > 0) {
             out().printf(
-                            "  skipped: %d offsets from %d on, because the last records written may"
-                                    + " be in no checkpoint%n",
+                            "  skipped: %d offsets starting at %d, because the last records written"
+                                    + " may not be covered by any checkpoint%n",
                             result.skippedOffsets(), result.nextOffset() - result.skippedOffsets());
         } else if (result.lost().isEmpty()) {
             out().println("  no record is lost");

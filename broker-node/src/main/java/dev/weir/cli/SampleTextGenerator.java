@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.Random;
 
-/// A text for those who have none at hand: the same at every run.
+/// Generates the deterministic sample text that `weir quickstart` produces if no file is given.
 final class SampleTextGenerator {
 
     private static final String[] WORDS = {
@@ -30,7 +30,7 @@ final class SampleTextGenerator {
 
     private SampleTextGenerator() {}
 
-    /// @param lines how many, each with its number and up to 20 words
+    /// Returns `lines` lines of UTF-8 text, each with its line number and fewer than 20 words.
     static byte[] text(int lines) {
         var random = new Random(9400);
         var text = new StringBuilder(lines * 64);

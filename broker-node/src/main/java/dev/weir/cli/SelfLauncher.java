@@ -13,24 +13,27 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// This program once more, in a process of its own: a node of `weir dev`, a member of a group.
+/// Builds the command line to run the `weir` binary as a child process, for example as a node of
+/// `weir dev` or a group member in a benchmark.
 final class SelfLauncher {
 
-    /// Where the program runs from its one file, launch.sh says here where it is itself.
+    /// The system property in which `launch.sh` passes its own path when Weir runs from the
+    /// single-file binary.
     private static final String LAUNCHER = "weir.launcher";
 
-    /// More options for the JVM, apart by blanks; launch.sh puts them behind the usual ones.
+    /// The environment variable with extra JVM options, separated by spaces. `launch.sh` appends
+    /// them to the defaults.
     private static final String JVM_OPTIONS = "WEIR_JVM_OPTS";
 
-    /// As launch.sh knows them.
+    /// Matches the options that set the heap size. It mirrors the check in `launch.sh`.
     private static final Pattern HEAP_SIZES = Pattern.compile("-Xm[sx]|HeapSize=|RAMPercentage=");
 
     private SelfLauncher() {}
 
-    /// The sizes of a node's heap. None where the user's options for the JVM have some: a JVM does
-    /// not start with an `-Xmx` below an `-Xms`.
+    /// Returns the heap options for a node. Returns none if the user's JVM options already set a
+    /// size, because a JVM does not start with `-Xmx` below `-Xms`.
     ///
-    /// @param defaultSize as in `-Xmx`, where the user names no other
+    /// @param defaultSize the size in `-Xmx` syntax, used unless `WEIR_HEAP` is set
     static List<String> heapOptions(Map<String, String> environment, String defaultSize) {
         if (HEAP_SIZES.matcher(environment.getOrDefault(JVM_OPTIONS, "")).find()) {
             return List.of();
@@ -40,11 +43,11 @@ final class SelfLauncher {
         return List.of("-Xms" + size, "-Xmx" + size);
     }
 
-    /// A process that is not started yet. Its id will be that of the program: no shell stays
-    /// between.
+    /// Returns a builder for a `weir` process. The process id will be that of the JVM, because no
+    /// intermediate shell remains.
     ///
-    /// @param jvmOptions go behind the usual ones and before those of the user
-    /// @param arguments the command first
+    /// @param jvmOptions placed after the default options and before the user's
+    /// @param arguments the subcommand and its arguments
     static ProcessBuilder process(List<String> jvmOptions, List<String> arguments) {
         var options = new ArrayList<>(jvmOptions);
         var configured = System.getenv(JVM_OPTIONS);
@@ -61,7 +64,7 @@ final class SelfLauncher {
         return builder;
     }
 
-    /// What launch.sh does, for a program that runs from class files and jars.
+    /// Builds the command that `launch.sh` would run, for use when Weir runs from a class path.
     private static List<String> fromClassPath(List<String> jvmOptions, List<String> arguments) {
         var kind = arguments.getFirst().equals("server") ? "server.jvm" : "cli.jvm";
         var command = new ArrayList<String>();
@@ -74,7 +77,7 @@ final class SelfLauncher {
         return command;
     }
 
-    /// The options in a java argument file that has one in a line.
+    /// Reads a Java argument file that has one option per line.
     private static List<String> optionsIn(String file) {
         try (var in = SelfLauncher.class.getResourceAsStream(file)) {
             var text = new String(Objects.requireNonNull(in, file).readAllBytes(), UTF_8);

@@ -27,14 +27,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/// `weir server`: runs one node.
+/// The `weir server` command, which runs one node in the foreground until it receives a signal.
 @Command(
         name = "server",
         mixinStandardHelpOptions = true,
         description = {
-            "Runs one node until it gets SIGTERM or Ctrl-C, then stops cleanly.",
-            "Its directories must have been formatted: weir format. It logs to standard error, and"
-                    + " prints one line of JSON on standard output when it serves:",
+            "Runs one node until SIGTERM or Ctrl-C, then shuts it down cleanly.",
+            "The node's directories must have been formatted with 'weir format'. It logs to"
+                    + " standard error, and prints one line of JSON on standard output when it is"
+                    + " ready:",
             "  {\"ready\":true,\"id\":..,\"pid\":..,\"address\":..}"
         },
         footer = {"", "Examples:", "  weir server --config weir.properties"})
@@ -44,16 +45,16 @@ final class ServerCommand implements Callable<Integer> {
             names = "--config",
             required = true,
             paramLabel = "FILE",
-            description = "docs/configuration.md lists the keys.")
+            description = "The node's configuration file; see docs/reference/configuration.md.")
     private Path file = Path.of("");
 
-    /// The exit code that the shutdown hook uses. It is 0 only while a signal is the one thing that
-    /// can have started the shutdown.
+    /// The exit code that the shutdown hook uses. It remains 0 unless something other than a signal
+    /// starts the shutdown.
     private static volatile int exitCode;
 
     private static volatile boolean isStopping;
 
-    /// Between two looks whether the parent lives.
+    /// The interval between checks of whether the parent process is alive.
     private static final long PARENT_POLL_MS = 200;
 
     @Option(names = "--stop-with", hidden = true, paramLabel = "PID")
@@ -63,10 +64,10 @@ final class ServerCommand implements Callable<Integer> {
     @SuppressWarnings("NullAway.Init") // set by picocli
     private CommandSpec spec;
 
-    /// The command as service managers and `weir dev` give it, understood without picocli: a tenth
-    /// of a node's start would go by while it reads its annotations.
+    /// Parses the exact argument form that service managers and `weir dev` use without picocli,
+    /// whose annotation processing would take a tenth of a node's startup time.
     ///
-    /// @return empty for all else: picocli knows what it means, or what is wrong with it
+    /// @return empty for any other form, which must be parsed by picocli
     static Optional<ServerCommand> tryParseFast(String... args) {
         var hasParent = args.length == 5 && args[3].equals("--stop-with");
         var isPlain =
@@ -88,7 +89,7 @@ final class ServerCommand implements Callable<Integer> {
         return serve(spec.commandLine().getOut());
     }
 
-    /// Returns only with an exception.
+    /// Starts the node and blocks until the process exits. It ends only by throwing.
     int serve(PrintWriter out) throws InterruptedException {
         var config = BrokerConfig.load(file);
         Logging.start(config);
@@ -98,8 +99,8 @@ final class ServerCommand implements Callable<Integer> {
         config.warnings().forEach(logger::warn);
         for (var listener : config.insecureListeners()) {
             logger.warn(
-                    "{} is not on loopback, without TLS and without authentication: whoever reaches"
-                            + " it may do everything",
+                    "{} is not a loopback address and has neither TLS nor authentication; any"
+                            + " client that can reach it has full access",
                     listener);
         }
         var node = BrokerNode.launch(config);
@@ -117,13 +118,13 @@ final class ServerCommand implements Callable<Integer> {
                             .put("address", config.advertisedAddress().toString()));
             out.flush();
         } catch (RuntimeException | Error e) {
-            // A signal during the start also makes it throw, which is not a failure.
+            // A signal during startup also causes an exception, which is not a failure.
             if (!isStopping || node.hasStartFailed()) {
                 exitCode = 1;
                 throw e;
             }
         }
-        // Only a signal ends a node.
+        // Block until a signal starts the shutdown.
         new CountDownLatch(1).await();
         return 0;
     }
@@ -141,9 +142,9 @@ final class ServerCommand implements Callable<Integer> {
                         "Check the process or disk that receives the node's log."));
     }
 
-    /// Makes the server of the JVM's management beans beside everything else. The first to ask for
-    /// it waits a tenth of a second, among others for the help of all diagnostic commands; that
-    /// would be the metadata quorum, for which the start waits.
+    /// Creates the platform MBean server in the background. Its first use takes about 100 ms,
+    /// partly to load the help for all diagnostic commands, and would otherwise delay the metadata
+    /// quorum and thus startup.
     private static void prepareManagement() {
         Thread.ofPlatform()
                 .daemon()
@@ -151,20 +152,20 @@ final class ServerCommand implements Callable<Integer> {
                 .start(ManagementFactory::getPlatformMBeanServer);
     }
 
-    /// A node of a development cluster does not outlive it, however that ended.
+    /// Makes a development node exit when its parent process does, however the parent ended.
     private void exitWithParent() {
         if (stopWith != null) {
             exitWhenProcessEnds(stopWith);
         }
     }
 
-    /// A JVM that has no file descriptor left takes every process for ended: it reads files to see
-    /// whether one lives. That a directory is there can be seen without.
+    /// Exits once process `pid` has ended. A JVM that is out of file descriptors reports every
+    /// process as ended, so this also checks for the `/proc` directory, which needs no descriptor.
     private static void exitWhenProcessEnds(long pid) {
         var parent = ProcessHandle.of(pid);
         if (parent.isEmpty() && !processExists(pid)) {
             LoggerFactory.getLogger(ServerCommand.class)
-                    .warn("stopping: process {}, which started this node, has ended", pid);
+                    .warn("Shutting down because parent process {} has exited", pid);
             exitCode = 1;
             System.exit(1);
         }
@@ -181,7 +182,8 @@ final class ServerCommand implements Callable<Integer> {
         return Files.exists(Path.of("/proc", String.valueOf(pid)));
     }
 
-    /// Runs while the process ends. The exit code of a clean stop that a signal asked for is 0.
+    /// Stops the node from the shutdown hook. The exit code is 0 after a clean shutdown on a
+    /// signal.
     private static void stop(BrokerNode node, Logger logger) {
         isStopping = true;
         try {
@@ -189,7 +191,7 @@ final class ServerCommand implements Callable<Integer> {
             node.close();
             Logging.flushAndHalt(node.hasStartFailed() ? 1 : exitCode);
         } catch (RuntimeException | Error e) {
-            logger.error("the node did not stop cleanly", e);
+            logger.error("The node did not shut down cleanly", e);
             Logging.flushAndHalt(1);
         }
     }

@@ -12,18 +12,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Partitions from an offset on that the command line names: some may not have got so far, and then
-/// it is waited for there, while the others are read.
+/// The record source of `weir consume --offset`, which reads each partition from a given offset. If
+/// a partition has not reached that offset yet, it waits for it while the other partitions are
+/// read.
 final class StartOffsetRecordSource implements ConsumeRecordSource {
 
     private final PartitionRecordSource source;
     private final Map<TopicPartition, Long> startOffsets;
 
-    /// Those that end before the offset, and where.
+    /// The end offsets of the partitions that initially ended before their start offset.
     private final Map<TopicPartition, Long> endsBeforeStart = new HashMap<>();
 
-    /// @param source of a reader that reads nothing yet
-    /// @param startOffsets the first offset wanted of each partition
+    /// Assigns the partitions to the source's reader.
+    ///
+    /// @param source a source whose reader is not reading these partitions yet
+    /// @param startOffsets the first offset to return for each partition
     StartOffsetRecordSource(PartitionRecordSource source, Map<TopicPartition, Long> startOffsets) {
         this.source = source;
         this.startOffsets = Map.copyOf(startOffsets);
@@ -37,9 +40,10 @@ final class StartOffsetRecordSource implements ConsumeRecordSource {
                 });
     }
 
-    /// The first offset that is wanted of each partition.
+    /// Resolves `--offset` to a start offset for each partition.
     ///
-    /// @param offset negative: that many records before the end, or all if there are fewer
+    /// @param offset an absolute offset or, if negative, a distance from the end, limited by the
+    ///   log start offset
     static Map<TopicPartition, Long> startOffsets(
             Reader reader, List<TopicPartition> partitions, long offset) {
         var startOffsets = new HashMap<TopicPartition, Long>();
@@ -63,7 +67,7 @@ final class StartOffsetRecordSource implements ConsumeRecordSource {
                         entry ->
                                 new WaitReporter.Cause(
                                         "OFFSET_TO_COME",
-                                        "%s ends at offset %d, so %d is still to come"
+                                        "%s ends at offset %d, so offset %d has not been written yet"
                                                 .formatted(
                                                         entry.getKey(),
                                                         entry.getValue(),

@@ -6,21 +6,23 @@ import picocli.CommandLine;
 import java.util.List;
 import java.util.function.Supplier;
 
-/// A word that a command line may go on with, and the command that it names.
+/// The name and factory of a CLI subcommand. Commands are created lazily, so that picocli inspects
+/// only those that an invocation needs.
 ///
-/// @param name as in the command's annotation
-/// @param factory makes the command, which picocli then reads by reflection
+/// @param name must match the name in the command's `@Command` annotation
+/// @param factory creates the command object
 record Subcommand(String name, Supplier<Object> factory) {
 
-    /// A command that only goes before others.
+    /// A command that only groups subcommands, such as `weir topic`.
     interface Group {
 
-        /// In the order in which the help lists them.
+        /// Returns the subcommands in the order in which `--help` lists them.
         List<Subcommand> subcommands();
     }
 
-    /// Adds what these words need: where the first one names a command, that one alone, because a
-    /// start would feel the reading of all of them; otherwise all.
+    /// Registers subcommands with `parent`, recursively. If the first argument names one, only that
+    /// one is added, because inspecting all of them noticeably slows startup. Otherwise all are
+    /// added.
     static void add(CommandLine parent, List<Subcommand> all, List<String> args) {
         var matching =
                 all.stream()

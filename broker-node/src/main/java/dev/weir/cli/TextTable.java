@@ -9,10 +9,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalLong;
 
-/// A table for people, with columns as wide as what is in them. Numbers end at the same place.
+/// A plain-text table for CLI output. Columns are sized to their contents, and numeric columns are
+/// right-aligned.
 final class TextTable {
 
-    /// Stands for what is not known, or not there.
+    /// The placeholder for an unknown or empty value.
     private static final String NONE = "-";
 
     private final List<List<String>> rows = new ArrayList<>();
@@ -25,7 +26,7 @@ final class TextTable {
 
     /// Adds a row.
     ///
-    /// @param cells one a column: text, a number, or an [OptionalLong]
+    /// @param cells one per column: text, a number, or an [OptionalLong]
     void add(Object... cells) {
         var row = new ArrayList<String>();
         for (var cell : cells) {

@@ -9,46 +9,49 @@ import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
 import java.util.regex.Pattern;
 
-/// Times as people and scripts type them, and as they are shown. Stateless.
+/// Parses and formats the timestamps in command-line options. Stateless.
 ///
-/// Taken are milliseconds since the Unix epoch, ISO-8601 with a time zone, and how long ago. What
-/// looks like another unit is refused: as milliseconds, seconds are January 1970 and microseconds
-/// are a time to come, so a command would take everything for older, or for younger.
+/// It accepts milliseconds since the Unix epoch, ISO-8601 with a time zone, and relative times such
+/// as `-15m`. A number that appears to be in another unit is rejected: read as milliseconds,
+/// seconds fall in January 1970 and microseconds in the far future, so a command would select all
+/// records or none.
 final class TimestampParser {
 
-    /// For the descriptions of options.
+    /// The accepted formats, for help and error texts.
     static final String SYNTAX_HELP =
-            "milliseconds since the Unix epoch, 2026-01-31T12:00Z, or how long ago: -90s, -15m,"
-                    + " -1h, -7d.";
+            "milliseconds since the Unix epoch, a time such as 2026-01-31T12:00Z, or a relative"
+                    + " time such as -90s, -15m, -1h or -7d.";
 
     private static final Pattern AGO = Pattern.compile("-(\\d{1,9})([smhd])");
     private static final Pattern WITHOUT_ZONE =
             Pattern.compile(
                     "(\\d{4}-\\d\\d-\\d\\d)(?:[T ](\\d\\d:\\d\\d(?::\\d\\d(?:\\.\\d+)?)?))?");
 
-    /// Nobody's log is older than 1990; seconds until the year 2100 are below it as milliseconds.
+    /// The earliest plausible record timestamp. Any time until 2100 that is given in seconds is
+    /// below this value.
     private static final long PLAUSIBLE_FROM_MS =
             Instant.parse("1990-01-01T00:00:00Z").toEpochMilli();
 
-    /// Clocks differ a little.
+    /// How far in the future a timestamp may be, to allow for clock skew.
     private static final long MAX_CLOCK_SKEW_MS = Duration.ofMinutes(1).toMillis();
 
     private TimestampParser() {}
 
-    /// A time that has come, in milliseconds since the Unix epoch.
+    /// Parses a time that is not in the future, and returns it in milliseconds since the Unix
+    /// epoch.
     ///
-    /// @param option which it is the value of
+    /// @param option the option's name, for error messages
     static long parse(String option, String text, long nowMs) {
         var ms = read(option, text, nowMs);
         if (ms > nowMs + MAX_CLOCK_SKEW_MS) {
             throw new CommandFailedException(
-                    "%s %s is %s, which has not come yet: it is %s now"
+                    "%s %s is %s, which is in the future: the current time is %s"
                             .formatted(option, text, format(ms), format(nowMs)));
         }
         return ms;
     }
 
-    /// A time for people: UTC, to the millisecond where it has any.
+    /// Formats a time as ISO-8601 in UTC, with milliseconds if they are not zero.
     static String format(long ms) {
         try {
             return Instant.ofEpochMilli(ms).toString();
@@ -76,14 +79,14 @@ final class TimestampParser {
         if (zoneless.matches()) {
             var time = zoneless.group(2) == null ? "00:00" : zoneless.group(2);
             throw new CommandFailedException(
-                    "%s %s names no time zone: write %sT%sZ for UTC, or end it like +09:00"
+                    "%s %s has no time zone: use %sT%sZ for UTC, or append an offset such as +09:00"
                             .formatted(option, text, zoneless.group(1), time));
         }
         try {
             return OffsetDateTime.parse(text.replace(' ', 'T')).toInstant().toEpochMilli();
         } catch (DateTimeParseException | ArithmeticException e) {
             throw new CommandFailedException(
-                    option + " '" + text + "' is no time: use " + SYNTAX_HELP, e);
+                    option + " '" + text + "' is not a valid time: use " + SYNTAX_HELP, e);
         }
     }
 
@@ -93,7 +96,7 @@ final class TimestampParser {
             number = Long.parseLong(text);
         } catch (NumberFormatException e) {
             throw new CommandFailedException(
-                    option + " " + text + " is no time: use " + SYNTAX_HELP, e);
+                    option + " " + text + " is not a valid time: use " + SYNTAX_HELP, e);
         }
         if (number > 0 && number < PLAUSIBLE_FROM_MS && isPlausible(number * 1000, nowMs)) {
             throw wrongUnitFailure(option, text, "seconds", number, number * 1000);
@@ -107,7 +110,7 @@ final class TimestampParser {
         return number;
     }
 
-    /// Whether it is a time that a log may have to do with: of the past decades, or the next.
+    /// Returns whether `ms` is between 1990 and ten years from now.
     private static boolean isPlausible(long ms, long nowMs) {
         return ms >= PLAUSIBLE_FROM_MS && ms < nowMs + Duration.ofDays(3650).toMillis();
     }
@@ -115,7 +118,7 @@ final class TimestampParser {
     private static CommandFailedException wrongUnitFailure(
             String option, String text, String unit, long asMs, long meantMs) {
         return new CommandFailedException(
-                "%s %s looks like %s, and is wanted in milliseconds, where it is %s: did you mean %d, %s?"
+                "%s %s looks like %s, but milliseconds are expected, which makes it %s: did you mean %d, %s?"
                         .formatted(option, text, unit, format(asMs), meantMs, format(meantMs)));
     }
 }

@@ -29,17 +29,17 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 
-/// `weir topic`: makes, shows, changes and deletes topics.
+/// The `weir topic` command group, which creates, describes, alters and deletes topics.
 @Command(
         name = "topic",
         mixinStandardHelpOptions = true,
-        description = "Makes, shows, changes and deletes topics.")
+        description = "Creates, describes, alters and deletes topics.")
 final class TopicCommand implements Callable<Integer>, Subcommand.Group {
 
-    static final String LIST_HINT = "'weir topic list' shows those there are";
+    static final String LIST_HINT = "'weir topic list' lists the topics";
     static final String CONFIG_HELP =
-            "Sets a key of docs/configuration.md. Durations and sizes may have a unit: 30m, 12h,"
-                    + " 7d, 10GiB.";
+            "Set a configuration key; see docs/reference/configuration.md. Durations and sizes may"
+                    + " have a unit: 30m, 12h, 7d, 10GiB.";
 
     @Spec
     @SuppressWarnings("NullAway.Init") // set by picocli
@@ -67,7 +67,7 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
     /// `weir topic create`.
     @Command(
             name = "create",
-            description = "Makes a topic. Answers when it is committed.",
+            description = "Creates a topic and returns once the change is committed.",
             footer = {
                 "",
                 "Examples:",
@@ -76,19 +76,23 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
                         + " segment.bytes=64MiB"
             })
     static final class Create extends ClientCommand {
-        @Parameters(paramLabel = "TOPIC", description = "Letters, digits, '.', '_' and '-'.")
+        @Parameters(
+                paramLabel = "TOPIC",
+                description = "The topic name, consisting of letters, digits, '.', '_' and '-'.")
         private String topic = "";
 
         @Option(
                 names = "--partitions",
                 paramLabel = "N",
-                description = "Default: the node's num.partitions.")
+                description = "The number of partitions. Default: the node's num.partitions.")
         private @Nullable Integer partitions;
 
         @Option(
                 names = "--replication-factor",
                 paramLabel = "N",
-                description = "Default: 3, or the number of nodes if there are fewer.")
+                description =
+                        "The number of replicas of each partition. Default: 3, or the number of"
+                                + " nodes if there are fewer.")
         private @Nullable Integer replicationFactor;
 
         @Option(names = "--config", paramLabel = "KEY=VALUE", description = CONFIG_HELP)
@@ -97,8 +101,8 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
         @Option(
                 names = "--if-not-exists",
                 description =
-                        "A topic of this name that is there already is left as it is, whatever the"
-                                + " other options say, and no failure: for scripts that run again.")
+                        "Succeed if the topic already exists, and leave it unchanged regardless of"
+                                + " the other options.")
         private boolean ifNotExists;
 
         @Override
@@ -115,7 +119,7 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
                 if (!ifNotExists || !e.reason().equals("TOPIC_EXISTS")) {
                     throw e;
                 }
-                print(this, client.admin().describeTopic(topic), "is there already");
+                print(this, client.admin().describeTopic(topic), "already exists");
             }
         }
     }
@@ -124,7 +128,7 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
     @Command(
             name = "describe",
             description =
-                    "Shows a topic's partitions, what their replicas take of disks, and its"
+                    "Shows a topic's partitions, the disk usage of their replicas, and its"
                             + " configuration.",
             footer = {
                 "",
@@ -203,7 +207,8 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
 
         private static void configs(TopicDescription topic, PrintWriter out) {
             for (var config : topic.configs()) {
-                var effect = ConfigKeys.isIgnored(config.name()) ? ", kept without effect" : "";
+                var effect =
+                        ConfigKeys.isIgnored(config.name()) ? ", stored but has no effect" : "";
                 out.printf(
                         "%s=%s (%s%s)%n",
                         config.name(),
@@ -217,7 +222,7 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
     /// `weir topic alter`.
     @Command(
             name = "alter",
-            description = "Adds partitions, sets and removes configuration; all or nothing.",
+            description = "Atomically adds partitions and sets or removes configuration keys.",
             footer = {
                 "",
                 "Examples:",
@@ -243,7 +248,7 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
         @Option(
                 names = "--partitions",
                 paramLabel = "N",
-                description = "The new total; never less.")
+                description = "The new total number of partitions. It cannot be reduced.")
         private @Nullable Integer partitions;
 
         @Option(names = "--config", paramLabel = "KEY=VALUE", description = CONFIG_HELP)
@@ -252,7 +257,7 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
         @Option(
                 names = "--remove-config",
                 paramLabel = "KEY",
-                description = "Back to the default of the cluster.")
+                description = "Remove the topic's override, so that the cluster default applies.")
         private List<String> removed = List.of();
 
         @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
@@ -261,7 +266,7 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
         void run(WeirClient client) {
             if (partitions == null && configs.isEmpty() && removed.isEmpty()) {
                 throw new CommandFailedException(
-                        "nothing to change: give --partitions, --config or --remove-config");
+                        "nothing to change: specify --partitions, --config or --remove-config");
             }
             var change = new TopicChange(atLeastOne("--partitions", partitions), configs, removed);
             new ConfirmedConfigChange<>(
@@ -291,7 +296,7 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
     /// `weir topic delete`.
     @Command(
             name = "delete",
-            description = "Deletes a topic and all of its records. There is no way back.",
+            description = "Deletes a topic and all of its records. This cannot be undone.",
             footer = {"", "Examples:", "  weir topic delete orders"})
     static final class Delete extends ClientCommand {
         @Parameters(paramLabel = "TOPIC")
@@ -307,10 +312,7 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
             return LIST_HINT;
         }
 
-        @Option(
-                names = "--if-exists",
-                description =
-                        "A topic that is not there is no failure: for scripts that run again.")
+        @Option(names = "--if-exists", description = "Succeed if the topic does not exist.")
         private boolean ifExists;
 
         @Override
@@ -319,7 +321,7 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
             if (isJsonOutput()) {
                 out().println(JsonBuilder.object().put("deleted", isDeleted ? topic : null));
             } else {
-                out().println("topic " + topic + (isDeleted ? " deleted" : " is not there"));
+                out().println("topic " + topic + (isDeleted ? " deleted" : " does not exist"));
             }
         }
 
@@ -336,7 +338,7 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
         }
     }
 
-    /// @return 0 for an option that was not given
+    /// Validates an optional count and returns it, or 0 if the option was not given.
     private static int atLeastOne(String option, @Nullable Integer number) {
         if (number != null && number < 1) {
             throw new CommandFailedException(option + " " + number + ": use 1 or more");

@@ -5,10 +5,10 @@ import dev.weir.broker.BuildInfo;
 
 import picocli.CommandLine.IVersionProvider;
 
-/// What `--version` prints.
+/// Supplies the output of `weir --version`: the versions of Weir and Java, and the platform.
 final class VersionProvider implements IVersionProvider {
 
-    /// Public for picocli.
+    /// Must be public so that picocli can instantiate it.
     public VersionProvider() {}
 
     @Override

@@ -11,24 +11,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
-/// Says on standard error what a command waits for, once it has for two seconds: the command goes
-/// on trying, and who waits for it should not have to guess. Each cause once, in a script's log
-/// too.
+/// Prints on standard error why a command is waiting, once it has been waiting for two seconds, so
+/// that the user is not left guessing while the command retries. Each cause is printed once, even
+/// if standard error is not a terminal.
 ///
-/// Looks on a thread of its own, for the command's may be the one that waits.
+/// It polls on its own thread, because the command's thread may be blocked.
 final class WaitReporter implements AutoCloseable {
 
     static final long INITIAL_DELAY_NS = TimeUnit.SECONDS.toNanos(2);
 
     private static final long POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    /// A cause that comes with other words each time must not fill a log.
+    /// Limits the output, so that a cause that keeps changing does not flood a log.
     private static final int MAX_LINES = 20;
 
-    /// Something that is waited for.
+    /// A reason for waiting.
     ///
-    /// @param kind what is said once only
-    /// @param text for people
+    /// @param kind the deduplication key; each kind is printed only once
+    /// @param text the message to print
     record Cause(String kind, String text) {}
 
     private final Supplier<Optional<Cause>> causes;
@@ -43,16 +43,17 @@ final class WaitReporter implements AutoCloseable {
         this.err = err;
     }
 
-    /// Begins to look.
+    /// Starts a reporter.
     ///
-    /// @param causes what the command waits for at the moment; asked on another thread
+    /// @param causes returns the current reason for waiting, if any; called on the reporter's
+    ///   thread
     static WaitReporter start(Supplier<Optional<Cause>> causes, PrintWriter err) {
         var reporter = new WaitReporter(causes, err);
         Thread.ofVirtual().name("wait-notice").start(reporter::run);
         return reporter;
     }
 
-    /// One that somebody else's thread asks.
+    /// Returns a reporter without a thread. The caller drives it through [#next].
     static WaitReporter unstarted(Supplier<Optional<Cause>> causes) {
         return new WaitReporter(causes, new PrintWriter(PrintWriter.nullWriter()));
     }
@@ -68,7 +69,7 @@ final class WaitReporter implements AutoCloseable {
         }
     }
 
-    /// What to say now; null: nothing.
+    /// Returns the line to print now, or null if there is none.
     @Nullable String next(long nowNs) {
         var cause = causes.get();
         if (cause.isEmpty()) {

@@ -20,19 +20,20 @@ import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 
-/// The program: finds the command, runs it, and turns every failure into one line and an exit code.
+/// The entry point of the `weir` binary. It parses the arguments, runs the subcommand, and converts
+/// any failure into a one-line message and an exit code.
 ///
-/// | exit code | meaning |
+/// | Exit code | Meaning |
 /// |---:|---|
-/// | 0 | done |
-/// | 1 | not done; one line on standard error says why and what to do |
-/// | 2 | the command line was not understood |
-/// | 141 | whoever read standard output went away |
+/// | 0 | Success |
+/// | 1 | Failure; one line on standard error gives the cause and the remedy |
+/// | 2 | Invalid arguments |
+/// | 141 | Standard output was closed by its reader (broken pipe) |
 @Command(
         name = "weir",
         mixinStandardHelpOptions = true,
         versionProvider = VersionProvider.class,
-        description = "A replicated log that you call over gRPC.",
+        description = "A replicated log that serves gRPC and the Kafka protocol.",
         footer = {
             "",
             "Begin with:   weir quickstart",
@@ -41,20 +42,22 @@ import java.util.stream.Stream;
         })
 public final class Weir implements Callable<Integer>, Subcommand.Group {
 
-    /// What the JVM puts where it cannot read an argument's bytes. Different arguments become the
-    /// same one: a group would share its offsets with others.
+    /// The character that the JVM substitutes for undecodable bytes in an argument. Such arguments
+    /// are rejected because distinct names would become equal, so that, for example, two groups
+    /// would share offsets.
     private static final char UNREADABLE = '\uFFFD';
 
     @Spec
     @SuppressWarnings("NullAway.Init") // set by picocli
     private CommandSpec spec;
 
-    /// Runs one command and ends the process with its exit code.
+    /// Runs one command and exits with its exit code.
     public static void main(String[] args) {
-        // Some languages have other digits and another lower case of I. What programs read, and the
-        // names and contents of files, are the same everywhere.
+        // Some locales use other digits or lower-case I differently. Machine-readable output, file
+        // names and file contents must not depend on the locale.
         Locale.setDefault(Locale.ROOT);
-        // A node sets up logging from its configuration; everything else is silent unless asked.
+        // A node configures logging from its configuration file. Other commands log only if
+        // WEIR_LOG_LEVEL is set.
         var isNode = args.length > 0 && args[0].equals("server");
         if (!isNode) {
             configureLogging();
@@ -80,9 +83,9 @@ public final class Weir implements Callable<Integer>, Subcommand.Group {
 
     /// Runs one command.
     ///
-    /// @param out for what scripts read
-    /// @param err for what people read
-    /// @param words what was typed behind `weir`
+    /// @param out receives machine-readable output
+    /// @param err receives messages for the user
+    /// @param words the command-line arguments
     /// @return the exit code
     static int run(PrintWriter out, PrintWriter err, String... words) {
         var args = withHelpAsOption(words);
@@ -100,7 +103,7 @@ public final class Weir implements Callable<Integer>, Subcommand.Group {
             }
         }
         if (args.length == 1 && args[0].equals("--version")) {
-            // A quarter of the time would be picocli's.
+            // Bypass picocli, which would account for a quarter of the run time.
             Stream.of(new VersionProvider().getVersion()).forEach(out::println);
             return CommandLine.ExitCode.OK;
         }
@@ -115,7 +118,7 @@ public final class Weir implements Callable<Integer>, Subcommand.Group {
         return commandLine.execute(args);
     }
 
-    /// `weir help topic create` is `weir topic create --help`.
+    /// Rewrites `weir help topic create` as `weir topic create --help`.
     private static String[] withHelpAsOption(String... words) {
         return words.length > 0 && words[0].equals("help")
                 ? Stream.concat(Stream.of(words).skip(1), Stream.of("--help"))
@@ -123,7 +126,8 @@ public final class Weir implements Callable<Integer>, Subcommand.Group {
                 : words;
     }
 
-    /// The program as far as these arguments need it; without arguments, all of it.
+    /// Builds the picocli model with only the subcommands that `args` need, or with all of them if
+    /// there are no arguments.
     static CommandLine commandLine(String... args) {
         var weir = new Weir();
         var commandLine = new CommandLine(weir);
@@ -153,7 +157,7 @@ public final class Weir implements Callable<Integer>, Subcommand.Group {
                 new Subcommand("completion", CompletionCommand::new));
     }
 
-    /// Without a command there is nothing to do but to say what there is.
+    /// Prints the usage when no subcommand is given.
     @Override
     public Integer call() {
         spec.commandLine().usage(spec.commandLine().getErr());

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-/// The command line: one program, `weir`, whose words scripts rely on.
+/// The `weir` command-line tool, built with picocli. Scripts rely on its command names, options and
+/// output.
 ///
-/// Holds no state of a node: `server` starts one and waits, every other command is a client of the
-/// public API, without a private door (`log` reads files of a node that is stopped). Records and
-/// JSON go to standard output, everything for people to standard error. Must not see the packages
-/// of the data path and of the metadata beyond the node's own start, the directory's format and the
-/// log's inspection.
+/// `server` starts a node and waits for it to stop. The cluster commands extend [ClientCommand] and
+/// use only the public client API; `log` reads the files of a stopped node. Records and JSON go to
+/// standard output, and human-readable messages go to standard error.
+///
+/// This package holds no node state. It must not depend on the data-path or metadata packages,
+/// except to start a node, format a data directory and inspect a log.
 @NullMarked
 package dev.weir.cli;
 

@@ -10,10 +10,10 @@ import com.tngtech.archunit.core.importer.ImportOption;
 
 import org.junit.jupiter.api.Test;
 
-/// The package rules of this module.
+/// Enforces the dependency rules of the broker's packages with ArchUnit.
 class BrokerArchitectureTest {
 
-    /// Also of [PackageDependenciesTest]: to read them takes seconds.
+    /// Shared with [PackageDependenciesTest], because importing the classes takes seconds.
     static final JavaClasses CLASSES =
             new ClassFileImporter()
                     .withImportOption(new ImportOption.DoNotIncludeTests())
@@ -45,7 +45,9 @@ class BrokerArchitectureTest {
                         "java.util.stream",
                         "org.pcollections",
                         "org.jspecify.annotations")
-                .because("decisions run unchanged in the simulator: no I/O, thread, lock or buffer")
+                .because(
+                        "core logic runs unchanged in the simulator, without I/O, threads, locks or"
+                                + " buffers")
                 .check(CLASSES);
     }
 
@@ -67,7 +69,7 @@ class BrokerArchitectureTest {
                 .orShould()
                 .dependOnClassesThat()
                 .areAssignableTo(Thread.class)
-                .because("same state, same event, same effects")
+                .because("core logic must be deterministic")
                 .check(CLASSES);
     }
 
@@ -79,7 +81,8 @@ class BrokerArchitectureTest {
                 .should()
                 .dependOnClassesThat()
                 .haveFullyQualifiedName("dev.weir.replica.core.ReplicaStateMachine")
-                .because("the replica has one owner: the partition's turns")
+                .because(
+                        "only the partition's event processor may access the replica state machine")
                 .check(CLASSES);
     }
 }

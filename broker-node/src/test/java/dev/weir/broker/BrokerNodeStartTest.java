@@ -27,6 +27,8 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.regex.Pattern;
 
+/// Tests that a node with an unusable directory or address fails to start with a one-line error,
+/// and that it starts with every numeric key at its minimum.
 class BrokerNodeStartTest {
 
     @TempDir private Path directory;
@@ -79,7 +81,7 @@ class BrokerNodeStartTest {
         assertStartFails(settings)
                 .hasMessageContainingAll(
                         "(" + listener + ".address)", "203.0.113.7 is not an address of this host")
-                .hasMessageNotContaining("stop what uses the port");
+                .hasMessageNotContaining("stop the process that uses the port");
     }
 
     @Test
@@ -93,7 +95,7 @@ class BrokerNodeStartTest {
                     .hasMessageContaining("cannot listen on 127.0.0.1:" + port)
                     .hasMessageContaining("listen.address");
         }
-        // What had been opened is closed: the node starts once the port is free.
+        // The failed start released its resources, so the node starts once the port is free.
         BrokerNode.start(config, (_, _) -> {}).close();
     }
 
@@ -120,7 +122,7 @@ class BrokerNodeStartTest {
         }
     }
 
-    /// The least of `MIN..MAX`; empty for a range of something else than numbers.
+    /// Returns the lower bound of a range `MIN..MAX`, or empty if the range is not numeric.
     private static Optional<String> minimumOf(String range) {
         var numbers = Pattern.compile("(-?\\d+)\\.\\..+").matcher(range);
         return numbers.matches() ? Optional.of(numbers.group(1)) : Optional.empty();

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.util.Map;
 
+/// A smoke test that writes to a single node over gRPC, restarts it and reads the record back.
 class BrokerNodeTest {
 
     @Test

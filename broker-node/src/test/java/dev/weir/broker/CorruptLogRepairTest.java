@@ -34,15 +34,17 @@ import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
-/// Disks that change what was stored, under three real nodes.
+/// Tests that corrupt, deleted and unreadable logs are repaired from other replicas, in a cluster
+/// of three real nodes.
 class CorruptLogRepairTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final int RECORDS = 3_000;
     private static final int VALUE_BYTES = 1_000;
 
-    /// A producer that waits makes its batches larger. With these, the first segment has several,
-    /// and ends behind the last place where it is damaged.
+    /// Limits the batch size, which would otherwise grow while the producer waits. With this limit,
+    /// the first segment has several batches and extends past the last position that the test
+    /// corrupts.
     private static final int MAX_BATCH_RECORDS = 150;
 
     @TempDir private static Path directory;
@@ -77,7 +79,8 @@ class CorruptLogRepairTest {
         }
 
         for (int node = 1; node <= 3; node++) {
-            // Each in another batch: one that is damaged everywhere is lost.
+            // Corrupt a different batch on each node, because a batch that is corrupt on all
+            // replicas is lost.
             flipOneBit(firstSegment("rotten", node), 400_000L * (node - 1) + 10_000);
         }
 
@@ -150,7 +153,8 @@ class CorruptLogRepairTest {
                 }
             }
         }
-        // On a busy machine one may have fallen behind meanwhile: only now all copies are whole.
+        // On a busy machine, a follower may have left the ISR. Wait until all replicas are
+        // complete.
         await(() -> isr(topic) == 3);
     }
 
@@ -191,7 +195,8 @@ class CorruptLogRepairTest {
                 .resolve("00000000000000000000.log");
     }
 
-    /// Without the zeros behind the batches, which go when the node comes to it.
+    /// Reads a segment without its preallocated trailing zeros, which the node may trim at any
+    /// time.
     private static ByteBuffer read(Path file) {
         try {
             var bytes = Files.readAllBytes(file);
@@ -217,7 +222,9 @@ class CorruptLogRepairTest {
     private static void await(BooleanSupplier condition) {
         long endNs = System.nanoTime() + TIMEOUT.toNanos();
         while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime()).as("in time").isLessThan(endNs);
+            assertThat(System.nanoTime())
+                    .as("timed out waiting for the condition")
+                    .isLessThan(endNs);
             LockSupport.parkNanos(20_000_000);
         }
     }

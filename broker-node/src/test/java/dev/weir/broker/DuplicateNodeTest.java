@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
-/// Brokers that claim the node id or an address of a running node.
+/// Tests that a broker is rejected if it uses the node ID or an address of a running node.
 class DuplicateNodeTest {
 
     @TempDir private Path directory;
@@ -66,7 +66,7 @@ class DuplicateNodeTest {
         }
         assertThatThrownBy(() -> start(clone))
                 .isInstanceOf(BrokerStartException.class)
-                .hasMessageContainingAll("refused as a duplicate", "node.id=2", marker.toString());
+                .hasMessageContainingAll("rejected as a duplicate", "node.id=2", marker.toString());
 
         Files.delete(marker);
         start(clone).close();

@@ -10,7 +10,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 
-/// A node without replicas.
+/// A stub [PartitionRegistry] for a node without replicas.
 public record EmptyPartitionRegistry() implements PartitionRegistry {
 
     @Override

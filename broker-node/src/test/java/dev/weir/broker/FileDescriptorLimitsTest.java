@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/// Tests how [FileDescriptorLimits] divides the process's file descriptors between log files and
+/// connections.
 class FileDescriptorLimitsTest {
 
     @ParameterizedTest

@@ -16,7 +16,8 @@ import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 
-/// What a node has that hears nothing any more.
+/// A stub [MetadataSource] whose image never changes, as on a node that has lost contact with the
+/// quorum.
 public record FrozenMetadataSource(ClusterImage image) implements MetadataSource {
 
     @Override

@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
+/// Tests a node whose simulated disk fills up and later has free space again.
 class FullDiskTest {
 
     private static final TopicRef TOPIC = TopicRef.newBuilder().setName("fills").build();
@@ -67,8 +68,8 @@ class FullDiskTest {
         }
     }
 
-    /// The partition finds out at its next flush, which also proves that nothing of what it refused
-    /// is in the log.
+    /// Retries an append until it succeeds, and returns its offset. The partition detects the free
+    /// space at its next flush, which also confirms that no rejected record is in the log.
     private static long appendOnceSpaceIsFree(ManagedChannel channel) throws Exception {
         long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
         while (true) {

@@ -7,19 +7,22 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// A page under `docs/` that is written from the code.
+/// Checks that a generated page under `docs/` is up to date.
 public final class GeneratedDocChecker {
 
     private GeneratedDocChecker() {}
 
-    /// Compares; with `-Dweir.docs.write=true` writes instead.
+    /// Asserts that the page has the given text. With `-Dweir.docs.write=true`, writes the page
+    /// first.
+    ///
+    /// @param name the page's path relative to `docs/`
     public static void check(String name, String text) throws IOException {
         var page = Path.of("..", "docs", name);
         if (Boolean.getBoolean("weir.docs.write")) {
             Files.writeString(page, text);
         }
         assertThat(Files.exists(page) ? Files.readString(page) : "")
-                .as("docs/%s; write it with -Dweir.docs.write=true", name)
+                .as("docs/%s; regenerate it with -Dweir.docs.write=true", name)
                 .isEqualTo(text);
     }
 }

@@ -25,7 +25,8 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
-/// Hosts that are no part of any URL, or need brackets in one, in every place that takes a host.
+/// Tests host names with underscores, which are not valid in a URL, and IPv6 addresses, which need
+/// brackets, in client, inter-node and quorum addresses.
 class HostNamesTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);

@@ -44,7 +44,8 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 
-/// Records of many megabytes on three nodes, whose internal connections can be throttled.
+/// Tests records of many megabytes in a cluster of three nodes whose inter-node connections can be
+/// throttled.
 @Timeout(120)
 class LargeRecordTest {
 
@@ -121,7 +122,7 @@ class LargeRecordTest {
 
             assertThatThrownBy(() -> producer.send(record))
                     .isInstanceOf(ClientException.RecordTooLarge.class)
-                    .hasMessageContaining("2097152: increase the producer's memoryBytes");
+                    .hasMessageContaining("2097152: increase the producer's bufferMemoryBytes");
         }
     }
 

@@ -20,8 +20,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/// What a program's log says while its client finds nobody: its polls return nothing, as they do
-/// when there is nothing to read.
+/// Tests what the client logs while it cannot reach any node. The log is the application's only
+/// indication, because polls return no records, just as they do when there is nothing to read.
 class LostConnectionTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -50,12 +50,12 @@ class LostConnectionTest {
                 var consumer = client.consumer(ConsumerConfig.of("g", "t"))) {
             pollUntil(consumer, lines, 1);
             assertThat(lines.getFirst())
-                    .startsWith("WARN no node can be reached at " + address)
+                    .startsWith("WARN Cannot reach any node at " + address)
                     .contains("Connection refused");
             try (var _ = TestNode.start(directory, Map.of("listen.address", address))) {
                 pollUntil(consumer, lines, 2);
             }
-            assertThat(lines.get(1)).isEqualTo("INFO connected again, to " + address);
+            assertThat(lines.get(1)).isEqualTo("INFO Reconnected to " + address);
         } finally {
             logger.detachAppender(appender);
             logger.setLevel(null);

@@ -13,6 +13,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import java.util.ArrayList;
 import java.util.List;
 
+/// Tests that the budgets of [MemoryLimits] together stay within the configured percentage of the
+/// heap.
 class MemoryLimitsTest {
 
     private static final int REQUEST_BYTES = 1_000;
@@ -42,7 +44,8 @@ class MemoryLimitsTest {
         return budgets;
     }
 
-    /// @return bytes that were not refused
+    /// Acquires memory until a request is rejected, and returns the bytes that were admitted or
+    /// queued.
     private static long fill(MemoryBudget budget) {
         long taken = 0;
         while (budget.acquire(REQUEST_BYTES, () -> {}) != Admission.REJECTED) {

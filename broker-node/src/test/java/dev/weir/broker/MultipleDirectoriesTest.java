@@ -21,7 +21,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 
-/// Three real nodes with two data directories each, one of which is lost.
+/// Tests the loss and replacement of a data directory in a cluster of three real nodes with two
+/// data directories each.
 class MultipleDirectoriesTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -47,19 +48,20 @@ class MultipleDirectoriesTest {
             Files.createDirectory(lost);
             cluster.start(2);
 
-            // Then the node has the other one, and new partitions are on that
+            // Then the node keeps using its other directory, and only the replicas in the lost one
+            // are offline
             await(() -> replicasInSync(client), 3 * PARTITIONS - PARTITIONS / 2);
             produce(client);
             assertThat(cluster.node(2).scrapeMetrics())
                     .contains("weir_storage_failed_directories 1");
             assertThat(logs(lost)).isZero();
 
-            // When an operator gives it up
+            // When an operator accepts the loss of the directory
             cluster.stop(2);
             Files.delete(directory.resolve("node-2/log-dirs"));
             cluster.start(2);
 
-            // Then the new one is filled by the others
+            // Then the new directory is filled from the other replicas
             await(() -> replicasInSync(client), 3 * PARTITIONS);
             assertThat(logs(lost)).isEqualTo(PARTITIONS / 2);
             assertThat(cluster.halts()).isEmpty();
@@ -102,7 +104,9 @@ class MultipleDirectoriesTest {
     private static void await(LongSupplier actual, long expected) {
         long endNs = System.nanoTime() + TIMEOUT.toNanos();
         while (actual.getAsLong() != expected) {
-            assertThat(System.nanoTime()).as("%d in time", expected).isLessThan(endNs);
+            assertThat(System.nanoTime())
+                    .as("timed out waiting for the value %d", expected)
+                    .isLessThan(endNs);
             LockSupport.parkNanos(20_000_000);
         }
     }

@@ -27,6 +27,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 
+/// Tests a broker that is not a voter of the metadata quorum, in a cluster with three voters.
 class ObserverBrokerTest {
 
     private static final int OBSERVER = 4;
@@ -38,13 +39,13 @@ class ObserverBrokerTest {
         try (var cluster = ThreeNodeCluster.start(directory, Map.of())) {
             cluster.startObserver(OBSERVER, directory);
 
-            // Its admin calls reach the controller, and it carries replicas.
+            // The observer forwards admin requests to the controller, and hosts replicas.
             var first = create(cluster, "before");
             assertThat(first.getTopic().getPartitions(0).getIsrList())
                     .containsExactlyInAnyOrder(1, 2, 3, OBSERVER);
             append(cluster, "before");
 
-            // The past is a voter's.
+            // The metadata history is read from a voter.
             var metadata = MetadataServiceGrpc.newBlockingStub(cluster.channel(OBSERVER));
             var earlier =
                     metadata.getMetadata(
@@ -57,7 +58,8 @@ class ObserverBrokerTest {
                                     .getVotersList())
                     .hasSize(3);
 
-            // It began with the first voter; with that one gone it goes on with the next.
+            // The observer started with the first voter. When that voter stops, it switches to the
+            // next.
             cluster.stop(1);
             assertThat(createWhileLeadersChange(cluster, "after"))
                     .isGreaterThan(first.getMetadataOffset());
@@ -66,9 +68,10 @@ class ObserverBrokerTest {
         }
     }
 
-    /// Whose change was on its way while the controller changed looks whether it was made.
+    /// Creates a topic during a controller failover. A request with an unknown outcome is retried,
+    /// and `ALREADY_EXISTS` then counts as success.
     ///
-    /// @return a metadata offset at which the topic is there
+    /// @return a metadata offset at which the topic exists
     private static long createWhileLeadersChange(ThreeNodeCluster cluster, String name) {
         while (true) {
             try {

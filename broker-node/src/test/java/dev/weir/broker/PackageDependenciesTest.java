@@ -16,43 +16,45 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/// Which part of a node may see which.
+/// Enforces which packages of the broker may depend on which others.
 ///
-/// A *room* is a capability: it decides and carries out, in the product's own words. A *door* is a
-/// protocol: it translates, calls a room, and translates back. No room sees a door, and no door
-/// sees another one.
+/// A *service* implements a capability independently of any protocol. A *protocol adapter*
+/// translates a request, calls a service, and translates the result. No service depends on an
+/// adapter, and no adapter depends on another adapter.
 class PackageDependenciesTest {
 
     private static final String NODE = "dev.weir.broker";
 
-    /// A client's protocol, in a row of [#ALLOWED_DEPENDENCIES].
+    /// Stands for the gRPC packages in a row of [#ALLOWED_DEPENDENCIES].
     private static final String GRPC = "GRPC";
 
     private static final List<String> GRPC_PACKAGES =
             List.of("io.grpc", "dev.weir.api.v1", "com.google.rpc");
 
-    /// Each package below `dev.weir.broker`, with all below it, and what it may see of the others.
-    /// The node itself, which puts them together, sees all.
+    /// Maps each package directly below `dev.weir.broker`, including its subpackages, to the
+    /// packages that it may depend on. The root package wires them together and may depend on all
+    /// of them.
     private static final Map<String, Set<String>> ALLOWED_DEPENDENCIES =
             rows(
-                    // Floor.
+                    // Base packages.
                     "config:",
                     "logging: config",
                     "metrics:",
                     "problem:",
-                    // What every capability needs.
+                    // Packages that all services use.
                     "error: config",
                     "security: error",
                     "limits: error",
                     "metadata:",
-                    // Between nodes, gRPC is how they talk, whatever a client speaks.
+                    // Inter-node communication, which uses gRPC regardless of the client's
+                    // protocol.
                     "net: error security GRPC",
                     "controller: metadata GRPC",
                     "lifecycle:",
                     "dns: metadata",
                     "replication: limits metrics net GRPC",
                     "routing: error limits net security GRPC",
-                    // Capabilities.
+                    // Services.
                     "produce: error limits metrics routing security",
                     "fetch: error limits routing security",
                     "admin: config error limits metadata metrics problem routing security",
@@ -62,7 +64,7 @@ class PackageDependenciesTest {
                     "status: admin error explain group limits metadata metrics problem routing"
                             + " security",
                     "health: admin explain group metadata problem security status",
-                    // Doors.
+                    // Protocol adapters.
                     "grpc: admin config error explain fetch group health limits metadata metrics"
                             + " net problem produce routing security status GRPC",
                     "console: error fetch limits metadata net resend security GRPC",
@@ -95,7 +97,9 @@ class PackageDependenciesTest {
             }
         }
 
-        assertThat(violations).as("classes that see more than their row says, and what").isEmpty();
+        assertThat(violations)
+                .as("classes with dependencies that their package's row does not allow")
+                .isEmpty();
     }
 
     @Test
@@ -122,7 +126,8 @@ class PackageDependenciesTest {
                 : topLevelPackageOf(targetClass);
     }
 
-    /// The first package below the node's, or nothing for all others and the node's own.
+    /// Returns the name of the package directly below `dev.weir.broker` that contains the class, or
+    /// an empty string if there is none.
     private static String topLevelPackageOf(JavaClass each) {
         var name = each.getPackageName();
         return name.startsWith(NODE + ".")

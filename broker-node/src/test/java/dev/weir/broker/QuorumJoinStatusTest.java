@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.UUID;
 
+/// Tests how [QuorumJoinStatus] diagnoses wrong voter addresses and voter lists.
 class QuorumJoinStatusTest {
 
     private static final List<VoterStatus> VOTERS =
@@ -24,7 +25,7 @@ class QuorumJoinStatusTest {
     @Test
     void reportsChangedVoterAddress() {
         assertThat(QuorumJoinStatus.describeAddressChange(VOTERS, 3, "10.0.0.13:9401"))
-                .contains("look for this node at 10.0.0.3:9401, and it is at 10.0.0.13:9401");
+                .contains("expect this node at 10.0.0.3:9401, but its address is 10.0.0.13:9401");
     }
 
     @Test

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import java.util.ArrayList;
 import java.util.List;
 
+/// Tests the order in which [ShutdownSequence] closes components, and how it reports failures.
 class ShutdownSequenceTest {
 
     private final List<Component> closed = new ArrayList<>();

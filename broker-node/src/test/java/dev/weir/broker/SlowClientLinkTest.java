@@ -41,17 +41,18 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Function;
 
-/// The Java client on a link that needs seconds for one record. Its liveness probes, and any new
-/// connection, wait behind that record.
+/// Tests the Java client over a throttled link on which one record takes several seconds. The
+/// client's liveness probes and any new connections are queued behind that record.
 class SlowClientLinkTest {
 
     private static final int RECORD_BYTES = 500_000;
     private static final Duration TIMEOUT = Duration.ofSeconds(40);
 
-    /// One record takes 2 s.
+    /// At this rate, one record takes 2 s.
     private static final int SLOW_BYTES_PER_S = 250_000;
 
-    /// One record takes 15 s, longer than a keepalive of 10 s and its timeout.
+    /// At this rate, one record takes 15 s, which exceeds the keepalive interval of 10 s plus its
+    /// timeout.
     private static final int VERY_SLOW_BYTES_PER_S = 33_000;
 
     @TempDir private static Path directory;
@@ -64,7 +65,7 @@ class SlowClientLinkTest {
 
     @BeforeAll
     static void startNode() {
-        // The node's keepalive timeout is what this leaves after 11 s.
+        // The node's keepalive timeout is this session timeout minus 11 s.
         node = TestNode.start(directory, Map.of("group.session.timeout.ms", "13000"));
         direct = connect("127.0.0.1:" + node.node().port());
     }
@@ -158,7 +159,8 @@ class SlowClientLinkTest {
         }
     }
 
-    /// From now on a client that gives up its connection gets no other one.
+    /// Throttles the link and blocks new connections, so a client that closes its connection cannot
+    /// reconnect.
     private void saturate(int bytesPerSecond) throws IOException {
         link.limit(bytesPerSecond);
         link.delayNewConnections();

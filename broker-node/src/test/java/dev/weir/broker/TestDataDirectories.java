@@ -12,12 +12,12 @@ import dev.weir.replica.storage.DirectoryPorts;
 import java.nio.file.Path;
 import java.util.UUID;
 
-/// Data directories on another disk than this machine's.
+/// Formats and opens data directories on a given [Disk], such as a simulated one.
 public final class TestDataDirectories {
 
     private TestDataDirectories() {}
 
-    /// Formats a directory.
+    /// Formats a data directory with a random directory id.
     public static void format(Disk disk, Path path, UUID clusterId, int nodeId) {
         DataDirectory.format(
                 disk,
@@ -26,7 +26,7 @@ public final class TestDataDirectories {
                 new LogDirectoryIdentity(clusterId, nodeId, UUID.randomUUID()));
     }
 
-    /// Opens a directory that is formatted.
+    /// Opens a formatted data directory.
     public static DataDirectory open(
             DataDirectoryConfig config, Disk disk, DirectoryPorts ports, UUID incarnation) {
         return DataDirectory.open(

@@ -8,8 +8,11 @@ import java.net.spi.InetAddressResolverProvider;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/// Hosts of the tests' own, beside those of the machine: `weir_1` and the like are this one, and so
-/// is the second address of `weir-all`.
+/// Adds test host names to the JVM's DNS resolver.
+///
+/// - `weir_0` to `weir_9` resolve to 127.0.0.1.
+/// - `weir-all` resolves to 127.0.0.2 and 127.0.0.1, in that order.
+/// - `weir-slow` resolves to 127.0.0.1 after a delay that the test controls.
 public final class TestHostResolverProvider extends InetAddressResolverProvider {
 
     /// Lookups of `weir-slow` block until this is completed.

@@ -23,10 +23,11 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// A real node on loopback, in this process, and a channel to it.
+/// Runs a single-node cluster in the test's JVM, on loopback, and holds a gRPC channel to it.
 public final class TestNode implements AutoCloseable {
 
-    /// Where the search for free ports goes on: what is free may be another node's in a moment.
+    /// The next port to try, relative to the start of the range. It only advances, because a port
+    /// that is free now may already be assigned to a node that has not bound it yet.
     private static final AtomicInteger NEXT_PORT =
             new AtomicInteger(ThreadLocalRandom.current().nextInt(10_000));
 
@@ -45,7 +46,8 @@ public final class TestNode implements AutoCloseable {
 
     /// Formats a directory and starts a node on it.
     ///
-    /// @param overrides configuration beside the addresses and directories
+    /// @param overrides settings that are added to the generated addresses and directories, or
+    ///   replace them
     public static TestNode start(Path directory, Map<String, String> overrides) {
         var settings = settings(directory, UUID.randomUUID());
         settings.putAll(overrides);
@@ -53,10 +55,11 @@ public final class TestNode implements AutoCloseable {
         return new TestNode(settings, DataDirectory::open);
     }
 
-    /// Starts a node whose partitions are on another disk than this machine's. Its metadata are on
-    /// this machine's.
+    /// Starts a node that stores its partitions on `disk`. The metadata stays on the real file
+    /// system.
     ///
-    /// @param overrides configuration beside the addresses and directories
+    /// @param overrides settings that are added to the generated addresses and directories, or
+    ///   replace them
     public static TestNode startOn(Disk disk, Path directory, Map<String, String> overrides) {
         var settings = settings(directory, UUID.randomUUID());
         settings.put("metadata.dir", directory.resolve("metadata").toString());
@@ -70,7 +73,7 @@ public final class TestNode implements AutoCloseable {
                         TestDataDirectories.open(directoryConfig, disk, ports, incarnation));
     }
 
-    /// Configuration of a node on free ports.
+    /// Returns the settings of a single node that listens on free ports.
     public static Map<String, String> settings(Path directory, UUID clusterId) {
         int listen = freePort();
         int quorum = freePort();
@@ -86,7 +89,7 @@ public final class TestNode implements AutoCloseable {
         return settings;
     }
 
-    /// Makes the directories of a configuration its node's.
+    /// Formats the data and metadata directories of a configuration.
     public static void format(BrokerConfig config) {
         DataDirectory.format(
                 config.dataDir(),
@@ -95,37 +98,38 @@ public final class TestNode implements AutoCloseable {
         MetadataQuorum.format(config.metadataDir(), config.clusterId(), config.nodeId());
     }
 
-    /// What the node was started with.
+    /// Returns the configuration that the node was started with.
     public BrokerConfig config() {
         return BrokerConfig.of(settings);
     }
 
-    /// The running node.
+    /// Returns the running node.
     public BrokerNode node() {
         return node;
     }
 
-    /// A connection to it.
+    /// Returns the shared channel to the node. A restart replaces it.
     public ManagedChannel channel() {
         return channel;
     }
 
-    /// Another connection.
+    /// Opens an additional channel to the node. The caller must shut it down.
     public ManagedChannel connect() {
         return NettyChannelBuilder.forAddress("127.0.0.1", node.port()).usePlaintext().build();
     }
 
-    /// Why the metadata wanted the process to halt, so far.
+    /// Returns the reasons for which the metadata layer has asked to halt the process. The test
+    /// process is never halted.
     public Iterable<String> halts() {
         return halts;
     }
 
-    /// Stops the node in order and starts it again on its directories.
+    /// Shuts the node down gracefully and starts it again on the same directories.
     public void restart() {
         restart(() -> {});
     }
 
-    /// The same, with something that happens between stop and start.
+    /// Restarts the node, and runs `between` while it is stopped.
     public void restart(Runnable between) {
         stop();
         between.run();
@@ -148,15 +152,18 @@ public final class TestNode implements AutoCloseable {
         node.close();
     }
 
-    /// A port that is free now, never the same one twice. Below the ranges that the system gives to
-    /// outgoing connections, and a quorum to itself: they could take it before a node does.
+    /// Returns a port that is currently free. Successive calls return different ports.
+    ///
+    /// The ports lie below the ranges that the operating system uses for outgoing connections and
+    /// that a quorum uses for ports of its own choice. A port from those ranges could be taken
+    /// before the node binds it.
     public static int freePort() {
         while (true) {
             int port = 10_000 + Math.floorMod(NEXT_PORT.getAndIncrement(), 10_000);
             try (var socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
                 return socket.getLocalPort();
             } catch (IOException _) {
-                // Taken: try the next one.
+                // The port is in use. Try the next one.
             }
         }
     }

@@ -32,8 +32,8 @@ import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 
-/// Three real nodes on loopback, in this process, each a voter and a broker, in a rack of its own:
-/// `rack-1` to `rack-3`.
+/// Runs a cluster of three nodes in the test's JVM, on loopback. Each node is a broker and a quorum
+/// voter, and has its own rack (`rack-1` to `rack-3`).
 public final class ThreeNodeCluster implements AutoCloseable {
 
     private static final int COUNT = 3;
@@ -45,21 +45,22 @@ public final class ThreeNodeCluster implements AutoCloseable {
 
     private ThreeNodeCluster() {}
 
-    /// Formats three nodes and starts none.
+    /// Formats three nodes without starting them.
     ///
-    /// @param overrides configuration beside the addresses and directories; `{id}` in it is the
-    ///   node's number
+    /// @param overrides settings that are added to the generated addresses and directories, or
+    ///   replace them; `{id}` in a value is replaced with the node id
     public static ThreeNodeCluster format(Path directory, Map<String, String> overrides) {
         return format(directory, overrides, "127.0.0.1");
     }
 
-    /// The same, whose voters call each other by another name of this machine.
+    /// Formats three nodes whose voters address each other as `voterHost`, which must resolve to
+    /// this machine.
     static ThreeNodeCluster format(
             Path directory, Map<String, String> overrides, String voterHost) {
         return format(directory, _ -> overrides, voterHost);
     }
 
-    /// The same, with overrides by node id.
+    /// Formats three nodes with separate overrides for each node id.
     public static ThreeNodeCluster format(
             Path directory, IntFunction<Map<String, String>> overrides, String voterHost) {
         var cluster = new ThreeNodeCluster();
@@ -98,7 +99,7 @@ public final class ThreeNodeCluster implements AutoCloseable {
         return cluster;
     }
 
-    /// The same, with all of them started.
+    /// Formats and starts three nodes.
     public static ThreeNodeCluster start(Path directory, Map<String, String> overrides) {
         var cluster = format(directory, overrides);
         try {
@@ -110,7 +111,7 @@ public final class ThreeNodeCluster implements AutoCloseable {
         }
     }
 
-    /// Starts those that do not run, at the same time, and waits until all are ready.
+    /// Starts all stopped voters concurrently and waits until they are ready.
     public void startAll() {
         var starting = new LinkedHashMap<Integer, CompletableFuture<BrokerNode>>();
         for (var id : configs.keySet()) {
@@ -143,12 +144,12 @@ public final class ThreeNodeCluster implements AutoCloseable {
         return started;
     }
 
-    /// Starts one more node, a broker outside of the quorum, and waits until it is ready.
+    /// Starts an additional broker that is not a quorum voter, and waits until it is ready.
     public void startObserver(int id, Path directory) {
         startObserver(id, directory, Map.of());
     }
 
-    /// The same, with additional configuration.
+    /// Starts an observer with additional settings.
     public void startObserver(int id, Path directory, Map<String, String> additional) {
         var settings = new LinkedHashMap<>(additional);
         var voters = configs.values();
@@ -171,7 +172,7 @@ public final class ThreeNodeCluster implements AutoCloseable {
         running.put(id, BrokerNode.start(config, (reason, _) -> halts.add(reason)));
     }
 
-    /// Stops one node in order.
+    /// Shuts one node down gracefully.
     public void stop(int id) {
         var channel = channels.remove(id);
         if (channel != null) {
@@ -185,17 +186,17 @@ public final class ThreeNodeCluster implements AutoCloseable {
         running.remove(id).close();
     }
 
-    /// Where the other nodes connect to a node.
+    /// Returns the address of a node's inter-node listener.
     public HostPort internalAddress(int id) {
         return Objects.requireNonNull(configs.get(id)).internalListenAddress();
     }
 
-    /// One running node.
+    /// Returns a running node.
     public BrokerNode node(int id) {
         return running.get(id);
     }
 
-    /// A connection to a node's client listener.
+    /// Returns the shared channel to a node's client listener.
     public ManagedChannel channel(int id) {
         return channels.computeIfAbsent(
                 id,
@@ -205,15 +206,15 @@ public final class ThreeNodeCluster implements AutoCloseable {
                                 .build());
     }
 
-    /// Makes a topic, as a program does that looks when it does not know whether it has: the
-    /// controller may change at any time.
+    /// Creates a topic. The controller may change at any time, so the request is retried, and
+    /// `ALREADY_EXISTS` on a retry counts as success.
     public void createTopic(String name, int partitions) {
         var request =
                 CreateTopicRequest.newBuilder().setName(name).setPartitions(partitions).build();
         change(admin -> admin.createTopic(request), Status.Code.ALREADY_EXISTS);
     }
 
-    /// Deletes a topic, likewise.
+    /// Deletes a topic, with retries as in [#createTopic].
     public void deleteTopic(String name) {
         var request = DeleteTopicRequest.newBuilder();
         request.getTopicBuilder().setName(name);
@@ -241,8 +242,8 @@ public final class ThreeNodeCluster implements AutoCloseable {
         }
     }
 
-    /// Waits until each running node has applied what any of them had applied before: a change that
-    /// one node answered for is then seen by a program that asks another one.
+    /// Waits until every running node has applied all metadata that any node had applied before
+    /// this call. A change that one node has acknowledged is then visible on all nodes.
     public void awaitMetadataSync() {
         long newest = -1;
         for (var id : running.keySet()) {
@@ -261,7 +262,7 @@ public final class ThreeNodeCluster implements AutoCloseable {
                 .getMetadataOffset();
     }
 
-    /// Why metadata wanted a node to halt, so far.
+    /// Returns the reasons for which the metadata layer of any node has asked to halt the process.
     public Iterable<String> halts() {
         return halts;
     }

@@ -15,6 +15,8 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.util.Map;
 
+/// Tests that three nodes form a cluster in which each node can create topics and describe the
+/// brokers.
 class ThreeNodeClusterTest {
 
     @TempDir private Path directory;

@@ -22,11 +22,12 @@ public final class ThrottlingProxy implements AutoCloseable {
     private static final int CHUNK_BYTES = 4096;
     private static final byte[] END = new byte[0];
 
-    /// How much lateness of its thread the link makes up for. Without it, every late wake-up on a
-    /// busy machine would lower the rate.
+    /// The maximum scheduling delay that the link compensates for. Without compensation, every late
+    /// wake-up on a busy machine would lower the rate.
     private static final long CATCH_UP_NS = 100_000_000;
 
-    /// More connections than the listener's backlog holds.
+    /// The number of connections opened to fill the listener's backlog. It exceeds the backlog's
+    /// size.
     private static final int BACKLOG_FILLERS = 16;
 
     private final ServerSocket listener;
@@ -146,7 +147,7 @@ public final class ThrottlingProxy implements AutoCloseable {
                 deliveredBytes += chunk.length;
             }
         } catch (IOException | InterruptedException closed) {
-            // The other direction ends when it sees the closed socket.
+            // The other direction ends when it finds the socket closed.
         }
     }
 

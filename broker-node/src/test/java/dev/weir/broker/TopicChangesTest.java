@@ -40,13 +40,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 
-/// Topics get partitions, or are deleted and made again, while programs send to them and read them.
+/// Tests the Java client's producers, readers and consumers while their topics gain partitions or
+/// are deleted and recreated.
 @Timeout(60)
 class TopicChangesTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-    /// Its records are placed at once and sent when it is flushed.
+    /// A producer configuration that assigns records to partitions immediately but sends them only
+    /// on a flush.
     private static final ProducerConfig LINGERING =
             ProducerConfig.DEFAULT.withLinger(Duration.ofMinutes(1));
 
@@ -211,7 +213,8 @@ class TopicChangesTest {
                                     && reader.position(new TopicPartition("whole", 0)).isPresent());
 
             grow("whole", 2);
-            // Another one: records for a partition that a producer names are never moved.
+            // Use a new producer, whose metadata includes the added partition. A record with an
+            // explicit partition is never moved to another one.
             try (var other = client.producer(ProducerConfig.DEFAULT)) {
                 var added = ProducerRecord.ofUtf8("whole", "added").withPartition(1);
                 other.send(added).get(20, TimeUnit.SECONDS);
@@ -240,7 +243,7 @@ class TopicChangesTest {
 
             assertThatThrownBy(() -> reader.poll(TIMEOUT))
                     .isInstanceOf(ClientException.Rejected.class)
-                    .hasMessageContaining("topic partial was deleted and made again");
+                    .hasMessageContaining("topic partial was deleted and recreated");
         }
     }
 
@@ -269,7 +272,7 @@ class TopicChangesTest {
         admin.alterTopic(topic, new TopicChange(partitions, Map.of(), List.of()), false);
     }
 
-    /// A key whose records belong into a partition.
+    /// Returns a key that hashes to `partition`.
     private static byte[] keyOf(int partition, int partitions) {
         for (int i = 0; ; i++) {
             var key = ("k" + i).getBytes(UTF_8);
@@ -279,7 +282,7 @@ class TopicChangesTest {
         }
     }
 
-    /// @return the partition that the record went to
+    /// Sends a record and returns the partition in which it was stored.
     private static int send(Producer producer, String topic, byte[] key) {
         try {
             return producer.send(ProducerRecord.of(topic, key, key))
@@ -306,7 +309,7 @@ class TopicChangesTest {
         CompletableFuture.allOf(sent.toArray(CompletableFuture[]::new)).get(20, TimeUnit.SECONDS);
     }
 
-    /// So many records of partition 0, from its beginning.
+    /// Reads at least `count` values from the start of partition 0.
     private static List<String> read(String topic, int count) {
         var read = new ArrayList<String>();
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {

@@ -43,8 +43,9 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
-/// A cluster whose node advertises an address where another cluster answers, as one looks through a
-/// port forward to a machine that runs its own. Both have the same topics.
+/// Tests clients of a cluster whose advertised address leads to a different cluster. This happens
+/// when a cluster is reached through port forwarding from a machine that runs its own cluster. Both
+/// clusters have the same topics.
 class WrongClusterTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(20);

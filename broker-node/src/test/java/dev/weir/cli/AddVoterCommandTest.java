@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
+/// Tests which errors `weir cluster add-voter` retries, and for how long.
 class AddVoterCommandTest {
 
     private static final long MINUTE_NS = TimeUnit.MINUTES.toNanos(1);

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
+/// Tests the progress messages of [ClusterStartupWaiter], with a manual clock.
 class ClusterStartupWaiterTest {
 
     @Test

@@ -16,6 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.stream.Collectors;
 
+/// Tests how the directory and node configurations of a `weir dev` cluster are created and reused.
 class DevClusterDirectoryTest {
 
     private static final int BASE = 9400;
@@ -82,7 +83,7 @@ class DevClusterDirectoryTest {
 
         assertThatThrownBy(() -> DevClusterDirectory.prepare(directory, 3, 3, BASE))
                 .isInstanceOf(CommandFailedException.class)
-                .hasMessageContaining("a cluster of 2");
+                .hasMessageContaining("a cluster of 2 node(s)");
     }
 
     @Test
@@ -103,7 +104,7 @@ class DevClusterDirectoryTest {
 
         assertThatThrownBy(() -> DevClusterDirectory.prepare(directory, null, 3, BASE))
                 .isInstanceOf(CommandFailedException.class)
-                .hasMessageContaining("a node 2 and no node 1");
+                .hasMessageContaining("contains node 2 but not node 1");
     }
 
     private static List<BrokerConfig> load(List<Path> files) {

@@ -12,6 +12,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.UUID;
 
+/// Tests which quorum configurations `weir discard-history` accepts, on a formatted node that is
+/// not running.
 class DiscardHistoryCommandTest {
 
     private static final String SECOND = "2@127.0.0.1:2:" + UUID.randomUUID();

@@ -14,6 +14,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.Objects;
 
+/// Tests the exit code and error message of a command that cannot write to standard output.
 class ErrorRecordingOutputStreamTest {
 
     private final StringWriter err = new StringWriter();
@@ -39,7 +40,7 @@ class ErrorRecordingOutputStreamTest {
         assertThat(err.toString().lines())
                 .singleElement()
                 .asString()
-                .contains("No space left on device", "is done");
+                .contains("No space left on device", "the command completed");
     }
 
     @Test

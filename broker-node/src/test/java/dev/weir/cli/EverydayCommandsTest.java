@@ -30,7 +30,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 
-/// What people and their scripts type, against a node in this process.
+/// Tests common CLI commands and common mistakes in their arguments, against a node in this
+/// process.
 @Timeout(60)
 class EverydayCommandsTest {
 
@@ -55,7 +56,7 @@ class EverydayCommandsTest {
     void createIfNotExistsIsIdempotent() {
         assertThat(run("topic", "create", "again", "--if-not-exists")).isZero();
         assertThat(run("topic", "create", "again", "--if-not-exists")).isZero();
-        assertThat(out.toString()).contains("topic again created", "topic again is there already");
+        assertThat(out.toString()).contains("topic again created", "topic again already exists");
 
         assertThat(run("topic", "create", "again")).isEqualTo(1);
         assertThat(err.toString()).contains("TOPIC_EXISTS");
@@ -67,7 +68,7 @@ class EverydayCommandsTest {
 
         assertThat(run("topic", "delete", "done", "--if-exists")).isZero();
         assertThat(run("topic", "delete", "done", "--if-exists")).isZero();
-        assertThat(out.toString()).contains("topic done deleted", "topic done is not there");
+        assertThat(out.toString()).contains("topic done deleted", "topic done does not exist");
 
         assertThat(run("topic", "delete", "done")).isEqualTo(1);
         assertThat(err.toString()).contains("there is no topic done");
@@ -100,7 +101,7 @@ class EverydayCommandsTest {
         assertThat(run("topic", "create", name)).isEqualTo(1);
 
         assertThat(err.toString())
-                .contains("1 to 249 of a-z A-Z 0-9 . _ -")
+                .contains("1 to 249 characters from a-z A-Z 0-9 . _ -")
                 .doesNotContain("\u001b");
     }
 
@@ -112,9 +113,9 @@ class EverydayCommandsTest {
 
     @Test
     void rejectsCreatingWritingAndDeletingInternalTopics() throws IOException {
-        // Before the first group there is none yet.
+        // The offsets topic does not exist until the first group is used.
         assertThat(produce("__consumer_offsets", "x\n")).isEqualTo(1);
-        assertThat(err.toString()).contains("Weir makes its own topics");
+        assertThat(err.toString()).contains("Weir creates its internal topics");
         assertThat(run("topic", "create", "__consumer_offsets")).isEqualTo(1);
 
         run("topic", "create", "read", "--partitions", "1");
@@ -125,10 +126,10 @@ class EverydayCommandsTest {
 
         assertThat(produce("__consumer_offsets", "x\n")).isEqualTo(1);
         assertThat(run("topic", "delete", "__consumer_offsets")).isEqualTo(1);
-        // On a slow machine it says what it waits for, too.
+        // On a slow machine, the commands also print what they are waiting for.
         assertThat(err.toString().lines().filter(line -> !line.startsWith("waiting: ")))
                 .hasSize(2)
-                .allMatch(line -> line.contains("is Weir's own; it may be read"));
+                .allMatch(line -> line.contains("is internal and read-only"));
         assertThat(run("topic", "describe", "__consumer_offsets")).isZero();
     }
 
@@ -138,7 +139,7 @@ class EverydayCommandsTest {
 
         assertThat(run("topic", "alter", "three", "--partitions", "2")).isEqualTo(1);
 
-        assertThat(err.toString()).contains("the topic has 3 and cannot shrink");
+        assertThat(err.toString()).contains("cannot reduce the partition count from 3 to 2");
     }
 
     @Test
@@ -159,7 +160,8 @@ class EverydayCommandsTest {
             err.getBuffer().setLength(0);
 
             assertThat(run("group", command, "a b/c")).isEqualTo(1);
-            assertThat(err.toString()).contains("there is no group \"a b/c\"", "weir group list");
+            assertThat(err.toString())
+                    .contains("group \"a b/c\" does not exist", "weir group list");
         }
     }
 
@@ -170,7 +172,7 @@ class EverydayCommandsTest {
         boolean isDiskNearlyFull = disk.getUsableSpace() < disk.getTotalSpace() / 10;
         var expected = isDiskNearlyFull ? "(?s)degraded.*DISK_NEARLY_FULL.*" : "(?s)healthy: .*";
 
-        // A starved machine can cause findings that pass and do not prevent readiness.
+        // An overloaded machine can cause temporary findings that do not prevent readiness.
         long endNs = System.nanoTime() + Duration.ofSeconds(60).toNanos();
         do {
             out.getBuffer().setLength(0);
@@ -187,7 +189,7 @@ class EverydayCommandsTest {
                 .isZero();
     }
 
-    /// As of all nodes of a cluster in DNS, one of which is down.
+    /// Simulates a DNS name that resolves to all nodes of a cluster, one of which is down.
     @Test
     void triesNextAddressOfHostIfFirstIsDown() throws IOException {
         var all = "weir-all:" + node.node().port();
@@ -213,7 +215,8 @@ class EverydayCommandsTest {
         assertThat(ClientCommand.defaultBootstrap("a:1,b:2")).isEqualTo("a:1,b:2");
     }
 
-    /// Browsers, port scanners, clients of other systems; TLS where there is none.
+    /// Simulates browsers, port scanners, clients of other systems, and a TLS client on a plaintext
+    /// port.
     @Test
     void nodeSurvivesBytesOfOtherProtocols() throws IOException {
         var noise = new byte[1 << 20];
@@ -237,7 +240,7 @@ class EverydayCommandsTest {
             socket.shutdownOutput();
             socket.getInputStream().readAllBytes();
         } catch (IOException e) {
-            // The node has hung up: its right.
+            // The node may close the connection at any time.
         }
     }
 

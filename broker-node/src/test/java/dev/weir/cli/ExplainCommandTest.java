@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
+/// Tests the output of `weir explain`, against a node in this process and with a prepared response.
 class ExplainCommandTest {
 
     private final StringWriter out = new StringWriter();
@@ -43,7 +44,7 @@ class ExplainCommandTest {
             assertThat(run(node, "explain", "partition", "t", "0")).isZero();
             assertThat(out.toString())
                     .startsWith("t-0: node 1 leads in epoch 0, in sync 1 of 1")
-                    .contains("HEALTHY: node 1 leads, and has the only copy");
+                    .contains("HEALTHY: node 1 is the leader and the only replica");
 
             assertThat(run(node, "explain", "partition", "t", "0", "--output", "json")).isZero();
             assertThat(out.toString().lines()).hasSize(1);
@@ -51,7 +52,7 @@ class ExplainCommandTest {
 
             assertThat(run(node, "explain", "record", "t", "0", "7")).isZero();
             assertThat(out.toString())
-                    .contains("RECORD_NOT_WRITTEN: nothing was written at offset 7 yet");
+                    .contains("RECORD_NOT_WRITTEN: nothing has been written at offset 7 yet");
 
             assertThat(run(node, "explain", "record", "t", "0", "-7")).isEqualTo(1);
             assertThat(err.toString().strip()).isEqualTo("error: offset -7: use 0 or more");
@@ -65,7 +66,7 @@ class ExplainCommandTest {
                     .startsWith("group g" + System.lineSeparator())
                     .contains("GROUP_UNKNOWN: there is no group \"g\"", "$ weir group list");
             assertThat(run(node, "explain", "partition", "__consumer_offsets", "0"))
-                    .as("asking creates nothing")
+                    .as("explain does not create the offsets topic")
                     .isEqualTo(1);
         }
     }
@@ -89,7 +90,7 @@ class ExplainCommandTest {
                                                 .setCode(
                                                         FindingCode
                                                                 .FINDING_CODE_NOT_ENOUGH_REPLICAS)
-                                                .setCause("acks=all is refused")
+                                                .setCause("acks=all is rejected")
                                                 .setAdvice("bring node 2 back")
                                                 .setCommand("weir topic alter t"))
                                 .addReplicas(
@@ -103,14 +104,14 @@ class ExplainCommandTest {
 
         assertThat(lines)
                 .containsExactly(
-                        "t-0: node 1 leads in epoch 4, in sync 1 of 1,2, readable from offset"
-                                + " 0 to below 90",
+                        "t-0: node 1 leads in epoch 4, in sync 1 of 1,2, log start offset 0, high"
+                                + " watermark 90",
                         "",
-                        "NOT_ENOUGH_REPLICAS: acks=all is refused",
-                        "  do: bring node 2 back",
+                        "NOT_ENOUGH_REPLICAS: acks=all is rejected",
+                        "  remedy: bring node 2 back",
                         "  $ weir topic alter t",
                         "",
-                        "NODE  IN SYNC     LOG END     ON DISK  BEHIND",
+                        "NODE  IN SYNC     LOG END     ON DISK  TIME LAG",
                         "   1  yes             100         100  -",
                         "   2  no                -           -  12.3 s");
     }

@@ -13,6 +13,8 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.TreeSet;
 
+/// Tests the parts of `weir bench failover` that need no cluster: computing the failover time,
+/// choosing the node to fail, and verifying the records.
 class FailoverBenchTest {
 
     private static final List<PartitionInfo> EVEN =

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/// `docs/field-cases.md`: what it says is shown by tests that there are.
+/// Checks that every case in `docs/internals/field-cases.md` names a test that exists.
 class FieldCasesDocTest {
 
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
@@ -23,8 +23,8 @@ class FieldCasesDocTest {
     @Test
     void everyRowNamesExistingTest() throws IOException {
         var rows =
-                Files.readAllLines(ROOT.resolve("docs/field-cases.md")).stream()
-                        .filter(line -> line.startsWith("| ") && !line.startsWith("| what was"))
+                Files.readAllLines(ROOT.resolve("docs/internals/field-cases.md")).stream()
+                        .filter(line -> line.startsWith("| ") && !line.startsWith("| Scenario |"))
                         .toList();
         assertThat(rows).hasSizeGreaterThan(80);
         var sources = testSources();
@@ -32,7 +32,7 @@ class FieldCasesDocTest {
         for (var row : rows) {
             var cells = ROW.matcher(row);
             assertThat(cells.matches()).as(row).isTrue();
-            // Modules may have classes of one name.
+            // Several modules may have a class with the same name.
             var files = sources.getOrDefault(cells.group(1) + ".java", List.of());
             var text = new StringBuilder();
             for (var file : files) {
@@ -42,7 +42,7 @@ class FieldCasesDocTest {
         }
     }
 
-    /// By their names.
+    /// Returns the test source files of all modules, by file name.
     private static Map<String, List<Path>> testSources() throws IOException {
         var sources = new HashMap<String, List<Path>>();
         try (var modules = Files.newDirectoryStream(ROOT, Files::isDirectory)) {

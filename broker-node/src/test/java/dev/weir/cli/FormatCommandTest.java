@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.UUID;
 
+/// Tests `weir format` in a temporary directory.
 class FormatCommandTest {
 
     private static final UUID CLUSTER = UUID.fromString("0a0b0c0d-1111-2222-3333-444444444444");

@@ -36,17 +36,18 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// `docs/from-kafka.md`: its commands, in their order, on the node that the first two of them make;
-/// and what it says of Weir's settings. What it says of Kafka's is compared where Kafka's own
-/// definitions are, in `log-engine`.
+/// Checks `docs/getting-started/from-kafka.md`. Runs the page's commands in order, against the node
+/// that the first two commands format and start, and compares the documented defaults with Weir's.
+/// The statements about Kafka's settings are checked in `log-engine`, which has Kafka's definitions
+/// on its test class path.
 class FromKafkaDocTest {
 
-    private static final Path PAGE = Path.of("..", "docs", "from-kafka.md");
+    private static final Path PAGE = Path.of("..", "docs", "getting-started", "from-kafka.md");
     private static final Pattern COMMAND =
             Pattern.compile("`weir ([^`]+)`(?: \\(ends with (\\d)\\))?");
     private static final Pattern WORD = Pattern.compile("'([^']*)'|(\\S+)");
 
-    /// What only the program can say.
+    /// A placeholder for settings that have no default and that the application must supply.
     private static final String GIVEN = "given";
 
     private static final List<Record> CLIENT_DEFAULTS =
@@ -114,7 +115,8 @@ class FromKafkaDocTest {
 
     private record RunResult(int code, String output) {}
 
-    /// What consumes writes to this process' own standard output, which is the build's.
+    /// Runs a command. `consume` runs in a separate process, because it writes directly to the
+    /// standard output of the JVM, which the build uses.
     private RunResult run(List<String> words) throws Exception {
         if (words.getFirst().equals("consume")) {
             var process = process(words);
@@ -151,7 +153,8 @@ class FromKafkaDocTest {
         return server.waitFor();
     }
 
-    /// As a shell in the test's directory would have them, and to the test's node.
+    /// Splits a command into words as a shell would, resolves file names in the test's directory,
+    /// and adds the address of the test's node.
     private List<String> words(String command) {
         var words = new ArrayList<String>();
         var called = Weir.commandLine();
@@ -167,8 +170,6 @@ class FromKafkaDocTest {
         return words;
     }
 
-    // ---- settings
-
     @Test
     void documentedSettingsExistWithStatedDefaults() throws IOException {
         var rows = settings().toList();
@@ -182,7 +183,8 @@ class FromKafkaDocTest {
                                         .isEqualTo(row.get(3)));
     }
 
-    /// Cells of the tables that have both defaults, without backticks.
+    /// Returns the cells, without backticks, of the table rows that list both Kafka's and Weir's
+    /// default.
     private static Stream<List<String>> settings() throws IOException {
         return Files.readAllLines(PAGE).stream()
                 .filter(line -> line.startsWith("| `"))
@@ -206,7 +208,9 @@ class FromKafkaDocTest {
                 : text(valueOf(setting));
     }
 
-    /// @param member `ProducerConfig.linger`
+    /// Returns the default of a Java client setting.
+    ///
+    /// @param member the setting's name, such as `ProducerConfig.linger`
     private static Object valueOf(String member) {
         for (var defaults : CLIENT_DEFAULTS) {
             for (var component : defaults.getClass().getRecordComponents()) {

@@ -38,7 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/// `weir group` against a node in this process.
+/// Tests `weir group` against a node in this process.
 @Timeout(60)
 class GroupCommandTest {
 
@@ -264,7 +264,7 @@ class GroupCommandTest {
         admin.createTopic(new NewTopic(name, partitions, 1, Map.of("retention.ms", "-1")), false);
     }
 
-    /// Records a second apart.
+    /// Appends `count` records with timestamps one second apart, starting at `firstMs`.
     private static void append(String topic, int partition, long firstMs, int count) {
         try (var producer = client.producer(ProducerConfig.DEFAULT)) {
             for (int i = 0; i < count; i++) {
@@ -301,6 +301,6 @@ class GroupCommandTest {
         assertThat(err.toString())
                 .contains(
                         "must be greater than consumer.heartbeat.interval.ms (3000)",
-                        "docs/groups.md");
+                        "docs/guides/groups.md");
     }
 }

@@ -26,7 +26,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/// The command, `explain cluster` and the metrics show the same evaluation of a real cluster.
+/// Tests that `weir cluster health`, `weir explain cluster` and the metrics report the same health
+/// for a running cluster.
 class HealthCommandTest {
 
     private record Result(int exitCode, String out) {}
@@ -131,7 +132,7 @@ class HealthCommandTest {
             awaitHealth(
                     cluster.node(4).port(),
                     "\"ready\":false",
-                    "Node 4 does not answer nodes 1 and 2 and 3 at 127.0.0.1:1");
+                    "Node 4 does not respond to nodes 1, 2 and 3 at 127.0.0.1:1");
         }
     }
 
@@ -144,7 +145,7 @@ class HealthCommandTest {
                 .startsWith("{\"status\":\"unknown\",\"healthy\":false,\"ready\":false");
     }
 
-    /// The node that is asked may be the one that was just started again.
+    /// During a rolling restart, the bootstrap node may be the node that has just been restarted.
     @Test
     void waitsForAListenerAsLongAsForReadiness() {
         var command = new HealthCommand();

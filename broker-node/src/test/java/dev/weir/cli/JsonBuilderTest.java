@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
+/// Tests the JSON text that [JsonBuilder] produces.
 class JsonBuilderTest {
 
     @Test

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Test;
 import java.util.Arrays;
 import java.util.Random;
 
+/// Tests the accuracy and the range of [LatencyHistogram].
 class LatencyHistogramTest {
 
     @Test

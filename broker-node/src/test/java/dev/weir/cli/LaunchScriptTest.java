@@ -19,13 +19,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
+/// Tests the launcher script `launch.sh`, with a stub in place of the `java` executable.
 class LaunchScriptTest {
 
     @TempDir Path directory;
     private final Map<String, String> environment = new HashMap<>(Map.of("WEIR_HEAP", "300m"));
     private Path home;
 
-    /// A program whose Java prints what it is given, an argument a line.
+    /// Creates an installation whose `java` is a script that prints its arguments, one per line.
     @BeforeEach
     void createLauncher() throws IOException {
         home = directory.resolve("with a blank");
@@ -67,8 +68,8 @@ class LaunchScriptTest {
                         "*");
     }
 
-    /// The JVM refuses to start with an -Xmx below -Xms, and takes no share of the memory beside
-    /// -Xmx.
+    /// The JVM does not start if `-Xmx` is below `-Xms`, and it ignores `MaxRAMPercentage` if
+    /// `-Xmx` is set.
     @ParameterizedTest
     @ValueSource(strings = {"-Xmx64m", "-ea -Xms64m", "-XX:MaxRAMPercentage=50"})
     void heapSizeInJvmOptionsOverridesWeirHeap(String options) throws Exception {
@@ -87,7 +88,8 @@ class LaunchScriptTest {
 
         assertThat(launch("server"))
                 .containsExactly(
-                        "error: WEIR_HEAP='1.5GiB' is no size of a heap: write it as 512m or 2g");
+                        "error: WEIR_HEAP='1.5GiB' is not a valid heap size; use a value such as"
+                                + " 512m or 2g");
     }
 
     @Test
@@ -99,7 +101,7 @@ class LaunchScriptTest {
                 .containsExactly("-Xms256m", "-Xmx256m");
     }
 
-    /// The caches were made with this name for the jar.
+    /// The AOT caches are valid only for the jar path with which they were created.
     @Test
     void jarPathIsIndependentOfInstallLocation() throws Exception {
         Files.writeString(home.resolve("app.jar"), "the jar");
@@ -108,7 +110,8 @@ class LaunchScriptTest {
         assertThat(launch("--version")).containsExactly("the jar");
     }
 
-    /// Without it the JVM would read all names in other scripts as the same question marks.
+    /// Without a UTF-8 locale, the JVM would decode all non-ASCII characters to the same
+    /// replacement character.
     @ParameterizedTest
     @ValueSource(strings = {"", "C", "POSIX", "de_DE", "xx_XX.UTF-8"})
     void argumentsAreUtf8InAnyLocale(String locale) throws Exception {
@@ -130,8 +133,8 @@ class LaunchScriptTest {
         assertThat(launchWith("", ">&-", "produce")).containsExactly("/dev/null");
     }
 
-    /// A program that runs from class files reads them a line an option; java, which is given their
-    /// names, knows quotes.
+    /// When Weir runs from class files, it reads these files as one option per line, whereas `java`
+    /// interprets quotes in an `@` file. Both must yield the same options.
     @ParameterizedTest
     @ValueSource(strings = {"every.jvm", "server.jvm", "cli.jvm"})
     void optionFilesHaveOneOptionPerLine(String file) throws IOException {

@@ -14,6 +14,7 @@ import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 
+/// Tests how [LineReader] splits a byte stream into lines.
 class LineReaderTest {
 
     @Test

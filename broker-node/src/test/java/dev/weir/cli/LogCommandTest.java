@@ -27,6 +27,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
 
+/// Tests `weir log dump` and `weir log verify` on a log in a temporary directory.
 class LogCommandTest {
 
     private static final TopicIdPartition PARTITION = new TopicIdPartition(new UUID(3, 4), 0);
@@ -36,7 +37,7 @@ class LogCommandTest {
     private final StringWriter err = new StringWriter();
     private Path segment;
 
-    /// Two batches of two records, the second cut off again.
+    /// Writes two batches of two records each, and then truncates the second batch.
     @BeforeEach
     void fill() {
         var data = directory.resolve("data");
@@ -75,7 +76,7 @@ class LogCommandTest {
         assertThat(run("log", "dump", directory.toString(), "--records")).isZero();
         assertThat(out.toString())
                 .contains("ended at 2", "offsets 0 to 1: 2 record(s)", "\"value\":\"two\"")
-                .contains("bytes above the end");
+                .contains("bytes after the end of the segment");
     }
 
     @Test
@@ -93,7 +94,8 @@ class LogCommandTest {
 
         assertThat(run("log", "verify", directory.toString())).isEqualTo(1);
 
-        assertThat(out.toString()).contains(segment + ": at byte 0: crc", "1 problem(s)");
+        assertThat(out.toString())
+                .contains(segment + ": at byte 0: crc: CRC mismatch", "1 problem(s)");
     }
 
     @Test

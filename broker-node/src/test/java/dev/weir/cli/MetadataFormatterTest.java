@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.HexFormat;
 
+/// Tests the text and JSON forms in which the CLI prints cluster metadata and its changes.
 class MetadataFormatterTest {
 
     private static final ByteString ID =
@@ -55,7 +56,7 @@ class MetadataFormatterTest {
                 .endsWith("fenced");
         var config = ScopedConfig.newBuilder().setScope("topic/orders").setName("retention.ms");
         assertThat(change(any().setConfigChanged(config)))
-                .isEqualTo("topic/orders: retention.ms back to its default");
+                .isEqualTo("topic/orders: retention.ms reset to its default");
         assertThat(change(any().setConfigChanged(config.setValue("5"))))
                 .isEqualTo("topic/orders: retention.ms=5");
     }
@@ -73,7 +74,10 @@ class MetadataFormatterTest {
                         default -> throw new AssertionError(field);
                     });
 
-            assertThat(change(one)).as(field.getName()).isNotBlank().doesNotContain("not know");
+            assertThat(change(one))
+                    .as(field.getName())
+                    .isNotBlank()
+                    .doesNotContain("unknown change type");
         }
     }
 

@@ -40,8 +40,8 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/// Tests three real nodes whose segment files are deleted, while they are stopped and while they
-/// run. The scrubber is off.
+/// Tests recovery from deleted segment files on a three-node cluster. The files are deleted while
+/// the nodes are stopped and while they run. The scrubber is disabled.
 @Tag("long")
 class MissingSegmentsTest {
 
@@ -250,7 +250,9 @@ class MissingSegmentsTest {
     private static void await(BooleanSupplier condition) {
         long endNs = System.nanoTime() + TIMEOUT.toNanos();
         while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime()).as("in time").isLessThan(endNs);
+            assertThat(System.nanoTime())
+                    .as("timed out waiting for the condition")
+                    .isLessThan(endNs);
             LockSupport.parkNanos(50_000_000);
         }
     }

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 
+/// Tests the advice that the CLI prints for a partition without a leader.
 class OfflinePartitionAdviceTest {
 
     private static final List<Integer> NONE = List.of();
@@ -32,8 +33,8 @@ class OfflinePartitionAdviceTest {
     void advisesStartingAllRecoveringReplicas() {
         assertThat(OfflinePartitionAdvice.of(offline(NONE, NONE, List.of(3, 1))))
                 .contains(
-                        "partition 5 is offline: start node 1 and 3; all of them are needed, the"
-                                + " longest log leads");
+                        "partition 5 is offline: start node 1 and 3; all of them are needed,"
+                                + " because the replica with the longest log becomes the leader");
     }
 
     @Test

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
+/// Tests how `weir produce` splits its input files into records.
 class ProduceInputReaderTest {
 
     private static final ProduceInputReader.Format LINES =
@@ -64,8 +65,8 @@ class ProduceInputReaderTest {
         }
     }
 
-    /// They are stored with the records, as every byte of the input is; the hint names the option
-    /// that leaves them out.
+    /// Carriage returns are stored with the records, like every other input byte. The hint names
+    /// the option that strips them.
     @Test
     void keepsCarriageReturnsAndPrintsHint() throws IOException {
         try (var input = input(LINES, file("a", "1\r\n2\r\n"), file("b", "3\r\n"))) {

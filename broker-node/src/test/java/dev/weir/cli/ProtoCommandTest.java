@@ -13,13 +13,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
+/// Tests that `weir proto` writes the public `.proto` files and everything that they import.
 class ProtoCommandTest {
 
     private static final Path SOURCES = Path.of("../api-proto/src/main/proto");
 
     @TempDir Path directory;
 
-    /// Those of `google/rpc` come from the library whose classes the node uses.
+    /// The files under `google/rpc` come from the library whose generated classes the node uses.
     @Test
     void writesPublicProtosIdenticalToSources() throws IOException {
         var out = new StringWriter();

@@ -30,8 +30,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/// `weir produce`, `weir topic delete-records` and what `weir consume` reads, against a node in
-/// this process.
+/// Tests `weir produce`, `weir topic delete-records`, `weir topic resend` and the start offsets of
+/// `weir consume`, against a node in this process.
 @Timeout(60)
 class RecordCommandsTest {
 
@@ -57,7 +57,8 @@ class RecordCommandsTest {
         node.close();
     }
 
-    /// Who corrects the line and sends the file again would store the others twice.
+    /// Without this count, a user who corrects the line and resends the file would store the
+    /// earlier records twice.
     @Test
     void invalidLineReportsHowManyRecordsWereStored() throws IOException {
         createTopic("bad-line", 1);
@@ -67,7 +68,7 @@ class RecordCommandsTest {
 
         assertThat(err.toString())
                 .contains("line 3 has no key separator ':'")
-                .contains("of the 2 record(s) before it all are stored");
+                .contains("of the 2 record(s) before it, all are stored");
         assertThat(endOf("bad-line", 0)).isEqualTo(2);
     }
 
@@ -153,7 +154,7 @@ class RecordCommandsTest {
         try (var source = source("uneven", 2, 2)) {
             assertThat(read(source, 1)).extracting(ConsumerRecord::offset).containsExactly(2L);
             assertThat(source.waitingFor().orElseThrow().text())
-                    .isEqualTo("uneven-1 ends at offset 1, so 2 is still to come");
+                    .isEqualTo("uneven-1 ends at offset 1, so offset 2 has not been written yet");
 
             produce("uneven", "5\n6\n", "--partition", "1");
 

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 
+/// Tests the placeholders and escapes of `weir consume --format`.
 class RecordLineFormatterTest {
 
     private static final Record RECORD =

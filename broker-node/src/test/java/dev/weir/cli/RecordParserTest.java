@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
+/// Tests how `weir produce` parses keys, values and headers.
 class RecordParserTest {
 
     private static final byte[] TAB = EscapeSequences.unescape("--key-separator", "\\t");

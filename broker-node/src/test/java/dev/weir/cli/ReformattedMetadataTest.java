@@ -20,7 +20,8 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/// Follows the runbook's section on orphaned partitions.
+/// Tests that a node keeps its records when its metadata directory is reformatted, by following the
+/// runbook's procedure for orphaned partitions.
 class ReformattedMetadataTest {
 
     @TempDir private Path directory;

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
 
+/// Tests which files of a data directory [ReplicaDiscarder] moves.
 class ReplicaDiscarderTest {
 
     @Test

@@ -141,7 +141,7 @@ class SecretsTest {
     @Test
     void settingASecretAtRuntimeIsRejectedWithoutQuotingOrRecordingIt() {
         assertThat(weir("broker", "alter", "1", "--config", KEY + "=" + ADDRESS))
-                .contains(KEY + " can be set only in the node's file")
+                .contains(KEY + " can be set only in the node's configuration file")
                 .doesNotContain(PASSWORD);
         assertThat(weir("cluster", "history")).doesNotContain(PASSWORD);
     }

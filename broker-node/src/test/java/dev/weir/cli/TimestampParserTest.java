@@ -10,6 +10,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 import java.time.Instant;
 
+/// Tests the timestamp formats that CLI options accept, and the errors for common mistakes.
 class TimestampParserTest {
 
     private static final long NOW_MS = Instant.parse("2026-12-20T10:00:00Z").toEpochMilli();
@@ -44,18 +45,18 @@ class TimestampParserTest {
                 .hasMessageContaining("did you mean 1797760800000, 2026-12-20T10:00:00Z?");
     }
 
-    /// As the end of what is deleted it would stand for everything.
+    /// As the upper bound of a deletion, a future time would delete all records.
     @ParameterizedTest
     @CsvSource({"2062-12-20T10:00Z", "1797847200000", "9223372036854775807"})
     void rejectsFutureTime(String text) {
         assertThatThrownBy(() -> TimestampParser.parse("--before-timestamp", text, NOW_MS))
-                .hasMessageContaining("has not come yet: it is 2026-12-20T10:00:00Z now");
+                .hasMessageContaining("is in the future: the current time is 2026-12-20T10:00:00Z");
     }
 
     @Test
     void rejectsTimeWithoutZoneWithSuggestion() {
         assertThatThrownBy(() -> TimestampParser.parse("--timestamp", "2026-12-20", NOW_MS))
-                .hasMessageContaining("write 2026-12-20T00:00Z for UTC");
+                .hasMessageContaining("use 2026-12-20T00:00Z for UTC");
     }
 
     @ParameterizedTest

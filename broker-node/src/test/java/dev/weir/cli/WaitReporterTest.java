@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.Optional;
 
+/// Tests when [WaitReporter] reports why a command is waiting, with a manual clock.
 class WaitReporterTest {
 
     private Optional<WaitReporter.Cause> cause = Optional.empty();

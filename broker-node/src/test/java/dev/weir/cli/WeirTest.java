@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
+/// Tests the CLI's help, argument errors and shell completion, without a cluster.
 class WeirTest {
 
     private final StringWriter out = new StringWriter();
@@ -50,7 +51,8 @@ class WeirTest {
         assertThat(err.toString()).startsWith("error: ").contains("did you mean topic?");
     }
 
-    /// All that the JVM cannot read looks the same to it: two groups would be one.
+    /// The JVM replaces all undecodable bytes with the same character, so two different group names
+    /// could become equal.
     @Test
     void rejectsUndecodableArgument() {
         assertThat(run("consume", "t", "--group", "\uFFFD\uFFFD")).isEqualTo(2);
@@ -91,7 +93,8 @@ class WeirTest {
     void directoryAsConfigFilePrintsOneLine(@TempDir Path directory) {
         assertThat(run("server", "--config", directory.toString())).isEqualTo(1);
 
-        assertThat(err.toString().strip()).endsWith("is a directory: name the file in it");
+        assertThat(err.toString().strip())
+                .endsWith("is a directory: specify the configuration file in it");
     }
 
     @Test
@@ -105,7 +108,7 @@ class WeirTest {
     void failoverBenchRejectsExternalCluster() {
         assertThat(run("bench", "failover", "--bootstrap", "127.0.0.1:9400")).isEqualTo(1);
 
-        assertThat(err.toString()).contains("--bootstrap", "leave the option out");
+        assertThat(err.toString()).contains("--bootstrap", "omit the option");
     }
 
     @Test
@@ -120,7 +123,7 @@ class WeirTest {
         assertThat(run("server", "--config", "/does/not\u001b/exist")).isEqualTo(1);
 
         assertThat(err.toString().strip())
-                .isEqualTo("error: /does/not\\u001b/exist: there is no such file: name another");
+                .isEqualTo("error: /does/not\\u001b/exist: no such file: check the path");
     }
 
     @Test
@@ -156,7 +159,7 @@ class WeirTest {
                 .containsExactly("text", "json");
     }
 
-    /// What bash proposes for the last word.
+    /// Returns the completions that bash offers for the last word.
     private static List<String> completed(Path script, String... words) throws Exception {
         var completionScript =
                 ". \"$0\" && COMP_WORDS=(\"$@\") && COMP_CWORD=$(($# - 1)) && _complete_weir"

@@ -12,24 +12,29 @@ import dev.weir.metadata.image.ClusterImage;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
+import java.net.URI;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// What one page is told while it is open: that the metadata have changed, and, if it watches a
-/// topic, the records that come.
+/// Streams server-sent events to one open console page: notifications of metadata changes and, if
+/// the page is tailing a topic, the new records.
 ///
-/// The last event's id says how far both are, so that a browser that comes back goes on there:
-/// `OFFSET` or `OFFSET/PARTITION:NEXT,..`.
+/// The event id holds both positions, as `OFFSET` or `OFFSET/PARTITION:NEXT,..`, so that a
+/// reconnecting browser resumes where it stopped.
 final class ConsoleEventStream {
 
-    /// Proxies close what is silent for a minute, and a browser that has gone is noticed when
-    /// something is sent to it.
+    /// Proxies close connections that are idle for a minute, and a disconnected browser is only
+    /// detected by writing to it.
     private static final long KEEP_ALIVE_MS = 15_000;
 
-    /// Many changes at once are one event.
+    /// Changes within this interval are combined into one event.
     private static final long COALESCE_MS = 300;
 
     private final ConsoleServer.Dependencies dependencies;
@@ -48,9 +53,9 @@ final class ConsoleEventStream {
         this.events = new ServerSentEventWriter(exchange);
     }
 
-    /// Returns when the node stops, or there is nothing more to tell.
+    /// Sends events until the node shuts down or an error ends the stream.
     ///
-    /// @throws IOException the browser has gone
+    /// @throws IOException if the browser has disconnected
     void run() throws IOException {
         try (var tail = openTail()) {
             events.start();
@@ -64,7 +69,8 @@ final class ConsoleEventStream {
         }
     }
 
-    /// Once the stream has begun, an error is an event, and the last one.
+    /// Sends an error as the HTTP response or, if the stream has already started, as its last
+    /// event.
     private void sendError(ConsoleResponse error) throws IOException {
         if (events.hasStarted()) {
             events.send("refused", "", error.body().toStringUtf8());
@@ -127,16 +133,18 @@ final class ConsoleEventStream {
         }
     }
 
-    /// One wait is kept until it ends: each is a place in the node's list.
+    /// Waits for the next image, up to the keep-alive interval. The caller reuses the future after
+    /// a timeout, because each one stays in the metadata source's list of waiters.
     private static void await(CompletableFuture<ClusterImage> next) throws InterruptedException {
         try {
             next.get(KEEP_ALIVE_MS, TimeUnit.MILLISECONDS);
         } catch (TimeoutException | ExecutionException ignored) {
-            // Nothing has changed, or the node stops.
+            // Nothing changed, or the node is shutting down.
         }
     }
 
-    /// What the page knows already: all, if it has only just been opened.
+    /// Returns the metadata offset that the page has already seen: that of the last event id, or
+    /// the current one for a new page.
     private long initialOffset() {
         try {
             return Long.parseLong(lastEventId.replaceFirst("/.*", ""));
@@ -147,5 +155,30 @@ final class ConsoleEventStream {
 
     private static String eventId(long offset, @Nullable TopicTail tail) {
         return tail == null ? String.valueOf(offset) : offset + "/" + tail.positions();
+    }
+
+    /// The decoded query parameters of a URL.
+    private record QueryParameters(Map<String, String> values) {
+
+        static QueryParameters of(URI uri) {
+            var values = new HashMap<String, String>();
+            var query = uri.getRawQuery();
+            if (query != null) {
+                for (var each : query.split("&", -1)) {
+                    var parts = each.split("=", 2);
+                    values.put(decode(parts[0]), parts.length == 1 ? "" : decode(parts[1]));
+                }
+            }
+            return new QueryParameters(values);
+        }
+
+        private static String decode(String encoded) {
+            return URLDecoder.decode(encoded, StandardCharsets.UTF_8);
+        }
+
+        /// Returns the parameter's value, or an empty string if it is absent.
+        String get(String name) {
+            return values.getOrDefault(name, "");
+        }
     }
 }

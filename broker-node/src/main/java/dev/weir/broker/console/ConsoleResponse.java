@@ -12,10 +12,10 @@ import io.grpc.Status;
 
 import java.io.IOException;
 
-/// One answer, whole.
+/// A fully buffered HTTP response of the console server.
 ///
-/// @param status of HTTP
-/// @param contentType with its charset
+/// @param status the HTTP status code
+/// @param contentType the value of the `Content-Type` header
 record ConsoleResponse(int status, String contentType, ByteString body) {
 
     private static final String JSON = "application/json";
@@ -29,12 +29,14 @@ record ConsoleResponse(int status, String contentType, ByteString body) {
                 status, "text/plain; charset=utf-8", ByteString.copyFromUtf8(text + "\n"));
     }
 
-    /// A refusal: `{"error":{"code":..,"reason":..,"message":..}}`.
+    /// Returns an error response: `{"error":{"code":..,"reason":..,"message":..}}`.
     static ConsoleResponse of(ApiError error) {
         return error(StatusCodes.of(error.reason()), error.reason().name(), error.message());
     }
 
-    /// @param reason of the API; may be empty
+    /// Returns an error response.
+    ///
+    /// @param reason the name of the API's error reason; may be empty
     static ConsoleResponse error(Status.Code code, String reason, String message) {
         var error = new JsonObject();
         error.addProperty("code", code.name());
@@ -45,7 +47,7 @@ record ConsoleResponse(int status, String contentType, ByteString body) {
         return new ConsoleResponse(status(code), JSON, ByteString.copyFromUtf8(body.toString()));
     }
 
-    /// As `google/rpc/code.proto` maps them.
+    /// Maps a gRPC status code to HTTP, as specified in `google/rpc/code.proto`.
     private static int status(Status.Code code) {
         return switch (code) {
             case OK -> 200;

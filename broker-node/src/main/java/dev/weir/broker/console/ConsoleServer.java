@@ -34,31 +34,31 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.regex.Pattern;
 
-/// An HTTP server of the console:
+/// The HTTP server of the web console. It serves the static pages, the gRPC API as JSON, and
+/// server-sent events.
 ///
 /// ```
-/// GET  /                            the pages
-/// POST /weir.v1.SERVICE/METHOD      a call of the API, JSON both ways
+/// GET  /                            the static pages
+/// POST /weir.v1.SERVICE/METHOD      a unary API call, with JSON request and response
 /// POST /resend                      one step of copying matching records to another topic
-/// GET  /events                      what changes, as server-sent events
-/// GET  /schemas/ID                  a schema of the registry that the node knows
+/// GET  /events                      metadata changes and new records, as server-sent events
+/// GET  /schemas/ID                  a schema from the configured schema registry
 /// ```
 ///
-/// **Threading:** a virtual thread a request. Calls and streams are bounded; at the bound new ones
-/// are refused.
+/// Each request runs on its own virtual thread. The numbers of concurrent calls and streams are
+/// limited, and requests beyond the limits are rejected.
 public final class ConsoleServer implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ConsoleServer.class);
 
-    /// This door's name.
+    /// The protocol name in the request context of console calls.
     private static final String PROTOCOL = "console";
 
     private static final int BACKLOG = 64;
 
     private static final int MAX_STREAMS = 128;
 
-    /// Nothing is loaded from elsewhere, nothing runs that is not a file of ours, and nobody puts
-    /// the pages into a frame.
+    /// Allows only the console's own resources and scripts, and forbids framing.
     private static final String CONTENT_POLICY =
             "default-src 'self'; object-src 'none'; base-uri 'none'; form-action 'none';"
                     + " frame-ancestors 'none'";
@@ -76,14 +76,14 @@ public final class ConsoleServer implements AutoCloseable {
     private final SchemaRegistryClient schemas;
     private final RecordResender resender;
 
-    /// What the door stands on.
+    /// The node components that the console uses.
     ///
-    /// @param services whose calls it carries
-    /// @param channel to these services, in this process
-    /// @param client reads records for those who watch them come
-    /// @param metadata tells of changes
-    /// @param state says whether calls are taken
-    /// @param schemaRegistry where schemas of records are; null: nowhere
+    /// @param services the services to expose as JSON
+    /// @param channel an in-process channel to those services
+    /// @param client tails and resends records
+    /// @param metadata the source of change notifications
+    /// @param state determines whether calls are accepted
+    /// @param schemaRegistry the schema registry's URL, or null if there is none
     public record Dependencies(
             List<ServerServiceDefinition> services,
             Channel channel,
@@ -92,9 +92,9 @@ public final class ConsoleServer implements AutoCloseable {
             NodeReadiness state,
             @Nullable Secret<URI> schemaRegistry) {}
 
-    /// Serves from now on.
+    /// Binds the address and starts serving.
     ///
-    /// @param originValidator decides which requests of browsers are accepted
+    /// @param originValidator decides which browser requests are accepted
     /// @throws UncheckedIOException if the address cannot be bound
     public ConsoleServer(
             InetSocketAddress address, OriginValidator originValidator, Dependencies dependencies) {
@@ -118,7 +118,7 @@ public final class ConsoleServer implements AutoCloseable {
         server.start();
     }
 
-    /// Where it listens.
+    /// Returns the bound address.
     public InetSocketAddress address() {
         return server.getAddress();
     }
@@ -135,10 +135,13 @@ public final class ConsoleServer implements AutoCloseable {
             addSecurityHeaders(exchange.getResponseHeaders());
             route(exchange);
         } catch (IOException disconnected) {
-            // Whoever asked does not wait for the answer.
-            LOG.debug("a browser has gone: {}", disconnected.getMessage());
+            // The client closed the connection before the response was sent.
+            LOG.debug("A console client disconnected: {}", disconnected.getMessage());
         } catch (RuntimeException failure) {
-            LOG.warn("the console did not answer {}", exchange.getRequestURI(), failure);
+            LOG.warn(
+                    "The console failed to handle the request for {}",
+                    exchange.getRequestURI(),
+                    failure);
         }
     }
 
@@ -147,7 +150,8 @@ public final class ConsoleServer implements AutoCloseable {
         headers.set("X-Content-Type-Options", "nosniff");
         headers.set("Referrer-Policy", "no-referrer");
         headers.set("Cross-Origin-Resource-Policy", "same-origin");
-        // A new version of the node has new pages: a browser asks each time, and is told quickly.
+        // Pages change with the node's version, so browsers must revalidate them. The ETag makes
+        // that cheap.
         headers.set("Cache-Control", "no-cache");
     }
 
@@ -180,7 +184,8 @@ public final class ConsoleServer implements AutoCloseable {
             case "POST" -> call(exchange, path.substring(1));
             default -> {
                 exchange.getResponseHeaders().set("Allow", "GET, HEAD, POST");
-                ConsoleResponse.text(405, "GET, HEAD and POST only").send(exchange);
+                ConsoleResponse.text(405, "method not allowed; use GET, HEAD or POST")
+                        .send(exchange);
             }
         }
     }
@@ -205,7 +210,12 @@ public final class ConsoleServer implements AutoCloseable {
 
     private void streamEvents(HttpExchange exchange) throws IOException {
         if (!streams.tryAcquire()) {
-            ConsoleResponse.of(overloaded("too many pages are open; close some")).send(exchange);
+            ConsoleResponse.of(
+                            overloaded(
+                                    "too many console pages are open on this node (the limit is "
+                                            + MAX_STREAMS
+                                            + "); close some"))
+                    .send(exchange);
             return;
         }
         try {

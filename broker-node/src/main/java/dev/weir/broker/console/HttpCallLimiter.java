@@ -13,8 +13,8 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/// Runs JSON calls within limits on concurrency and memory, so that slow clients cannot lock others
-/// out. Thread-safe.
+/// Runs the console's JSON calls within limits on concurrency and memory, so that slow clients
+/// cannot lock others out. Thread-safe.
 ///
 /// A call occupies one of [#MAX_CALLS] slots only while it executes, not while its request arrives
 /// or its response leaves. Bodies in transit count against [#MAX_TRANSIT_BYTES] instead, except for
@@ -41,7 +41,7 @@ final class HttpCallLimiter {
         // An HTML form on a foreign page can send text that looks like JSON, but not this type.
         var type = String.valueOf(exchange.getRequestHeaders().getFirst("Content-Type"));
         if (!type.replaceFirst(";.*", "").strip().equalsIgnoreCase("application/json")) {
-            ConsoleResponse.text(415, "send application/json").send(exchange);
+            ConsoleResponse.text(415, "Content-Type must be application/json").send(exchange);
             return;
         }
         try (var permits = new Permits()) {
@@ -58,7 +58,8 @@ final class HttpCallLimiter {
             chunk = exchange.getRequestBody().readNBytes(UNCOUNTED_BYTES);
             body = body.concat(ByteString.copyFrom(chunk));
             if (body.size() > MAX_BODY_BYTES) {
-                return ConsoleResponse.text(413, "at most " + MAX_BODY_BYTES + " bytes");
+                return ConsoleResponse.text(
+                        413, "the request body exceeds the limit of " + MAX_BODY_BYTES + " bytes");
             }
             if (!permits.tryReserve(body.size())) {
                 return overloaded("too many large requests at once; retry");

@@ -26,10 +26,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/// Calls of the API in protobuf's JSON form, for browsers and `curl`: numbers of 64 bits are texts,
-/// bytes are Base64, and fields that have their default are left out.
+/// Exposes the node's unary gRPC methods as JSON calls, for browsers and `curl`. Streaming methods
+/// are not available.
 ///
-/// Only calls with one question and one answer.
+/// It uses protobuf's JSON mapping: 64-bit integers are strings, bytes are Base64, and fields with
+/// default values are omitted.
 final class JsonGrpcBridge {
 
     private static final long DEADLINE_S = 30;
@@ -60,7 +61,8 @@ final class JsonGrpcBridge {
         }
     }
 
-    @SuppressWarnings("unchecked") // messages both, as the marshaller's prototype shows
+    @SuppressWarnings(
+            "unchecked") // The marshaller's prototype shows that the method uses protobuf messages.
     private void add(MethodDescriptor<?, ?> descriptor) {
         if (descriptor.getType() == MethodType.UNARY
                 && descriptor.getRequestMarshaller() instanceof PrototypeMarshaller<?> marshaller
@@ -71,15 +73,17 @@ final class JsonGrpcBridge {
         }
     }
 
-    /// Carries one call out, and waits for its answer.
+    /// Invokes a method and blocks until it responds.
     ///
-    /// @param name `weir.v1.MetadataService/ListTopics`
+    /// @param name the full method name, such as `weir.v1.MetadataService/ListTopics`
     /// @param text the request as JSON
     ConsoleResponse call(String name, String text, Channel channel) {
         var method = methods.get(name);
         if (method == null) {
             return ConsoleResponse.error(
-                    Status.Code.UNIMPLEMENTED, "", "there is no call " + name + " with one answer");
+                    Status.Code.UNIMPLEMENTED,
+                    "",
+                    "unknown method " + name + "; only unary methods can be called over HTTP");
         }
         try {
             var request = method.requestPrototype.newBuilderForType();

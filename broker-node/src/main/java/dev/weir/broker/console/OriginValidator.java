@@ -11,8 +11,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/// Keeps foreign web pages, open in the operator's browser, away from the node's HTTP listeners.
-/// Each method returns the reason to reject a request, or empty to accept it. Thread-safe.
+/// Protects the console and the metrics endpoint against cross-site requests and DNS rebinding by
+/// other web pages in the operator's browser. Each method returns the reason to reject a request,
+/// or empty to accept it. Thread-safe.
 ///
 /// - **DNS rebinding.** A foreign page can make its own host name resolve to this node. The browser
 ///   then treats the node as that page's origin, but still sends the foreign name in `Host`.
@@ -34,7 +35,7 @@ public record OriginValidator(Set<String> allowedHosts) {
             Pattern.compile("\\[[0-9a-f:.%]+]|\\d{1,3}(\\.\\d{1,3}){3}");
 
     private static final Optional<String> CROSS_SITE =
-            Optional.of("pages of another origin may not call this node");
+            Optional.of("cross-origin requests to this node are not allowed");
 
     /// Checks a request for a static page. These alone can be reached by a link from another site.
     Optional<String> checkPage(Headers headers) {
@@ -85,9 +86,9 @@ public record OriginValidator(Set<String> allowedHosts) {
         return isAllowed(host)
                 ? Optional.empty()
                 : Optional.of(
-                        "the node does not know the name "
+                        "the host name "
                                 + host
-                                + ": use the node's address, or add the name to"
+                                + " is not allowed: use the node's address, or add the name to"
                                 + " console.allowed.hosts");
     }
 

@@ -13,7 +13,8 @@ import dev.weir.broker.resend.RecordResender;
 import dev.weir.broker.resend.ResendResult;
 import dev.weir.client.TopicPartition;
 
-/// Translates `POST /resend` to one step of a [RecordResender]. Stateless.
+/// Handles the console's `POST /resend` request, which copies matching records to another topic.
+/// Each request runs one step of a [RecordResender].
 ///
 /// The request has `topic`, `partition`, `fromOffset`, `endOffset`, and optionally `filter` and
 /// `target`. The response has the components of [ResendResult]. Offsets are JSON strings.
@@ -59,7 +60,7 @@ final class ResendHandler {
                         "must be a JSON object of at most " + MAX_BODY_LENGTH + " characters"));
     }
 
-    /// Empty if the field is absent.
+    /// Returns the field as text, or an empty string if it is absent.
     private static String text(JsonObject json, String field) {
         var value = json.get(field);
         if (value != null && !value.isJsonPrimitive()) {

@@ -21,40 +21,42 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/// Schemas for the pages that show what a record holds. A page loads nothing from elsewhere, so the
-/// node asks the registry: one that speaks Confluent's API, as most do.
+/// Fetches and caches schemas from a Confluent-compatible schema registry, so that the console can
+/// decode records. The node acts as a proxy because console pages may not load from other origins.
 ///
-/// **Threading:** any; a call waits for the registry.
+/// Thread-safe. Calls block until the registry responds.
 final class SchemaRegistryClient {
 
     private static final int TIMEOUT_MS = 5_000;
     private static final int MAX_RESPONSE_BYTES = 2 << 20;
 
-    /// Schemas that one schema needs, with all that those need.
+    /// The maximum number of schemas that one schema may reference, directly or indirectly.
     private static final int MAX_REFERENCES = 100;
 
     private static final int MAX_CACHED_SCHEMAS = 200;
 
     private final @Nullable URI address;
 
-    /// By their numbers, the longest unused first. A registry never changes one.
+    /// An LRU cache by schema id. Registered schemas are immutable, so entries never expire.
     private final Map<String, ConsoleResponse> cache = new LinkedHashMap<>(16, 0.75f, true);
 
-    /// @param address with the name and password for it, if it wants them; null: there is none
+    /// Creates a client.
+    ///
+    /// @param address the registry's URL, with a user name and password if required; null if no
+    ///   registry is configured
     SchemaRegistryClient(@Nullable URI address) {
         this.address = address;
     }
 
-    /// One schema: `{"type":"AVRO","schema":"..","references":["..",..]}`, the references being all
-    /// schemas that it needs.
-    ///
-    /// @param id as the registry numbers it
+    /// Returns the schema with the registry id `id`, as
+    /// `{"type":"AVRO","schema":"..","references":["..",..]}`. The references include indirect
+    /// ones.
     ConsoleResponse find(String id) {
         if (address == null) {
             return ConsoleResponse.error(
                     Status.Code.FAILED_PRECONDITION,
                     "",
-                    "the setting schema.registry.url of this node would tell what is in it");
+                    "no schema registry is configured; set schema.registry.url on this node");
         }
         synchronized (cache) {
             var cached = cache.get(id);
@@ -68,12 +70,14 @@ final class SchemaRegistryClient {
             return response;
         } catch (FileNotFoundException _) {
             return ConsoleResponse.error(
-                    Status.Code.NOT_FOUND, "", address.getHost() + " has no schema " + id);
+                    Status.Code.NOT_FOUND,
+                    "",
+                    "the schema registry at " + address.getHost() + " has no schema " + id);
         } catch (IOException | RuntimeException e) {
             return ConsoleResponse.error(
                     Status.Code.UNAVAILABLE,
                     "",
-                    "no schema from " + address.getHost() + ": " + e.getMessage());
+                    "cannot fetch the schema from " + address.getHost() + ": " + e.getMessage());
         }
     }
 
@@ -123,12 +127,14 @@ final class SchemaRegistryClient {
         return "subjects/" + subject.replace("+", "%20") + "/versions/" + version;
     }
 
-    /// @throws FileNotFoundException the registry has none there
+    /// Fetches a JSON resource from the registry.
+    ///
+    /// @throws FileNotFoundException if the registry responds with 404
     private static JsonObject get(URI address, String resource) throws IOException {
         var path = address.getPath().replaceFirst("/+$", "") + "/" + resource;
         var url = URI.create(address.getScheme() + "://" + authority(address) + path).toURL();
         var connection = (HttpURLConnection) url.openConnection();
-        // Another place would be sent the password.
+        // A redirect would send the password to another server.
         connection.setInstanceFollowRedirects(false);
         connection.setConnectTimeout(TIMEOUT_MS);
         connection.setReadTimeout(TIMEOUT_MS);
@@ -143,7 +149,7 @@ final class SchemaRegistryClient {
             throw new FileNotFoundException(resource);
         }
         if (status != HttpURLConnection.HTTP_OK) {
-            throw new IOException("it answers with " + status);
+            throw new IOException("the registry returned HTTP status " + status);
         }
         try (var in = connection.getInputStream()) {
             var bytes = in.readNBytes(MAX_RESPONSE_BYTES + 1);

@@ -8,10 +8,10 @@ import dev.weir.mailbox.StreamTimer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
-/// Writes server-sent events. One thread.
+/// Writes server-sent events to an HTTP response. Not thread-safe.
 final class ServerSentEventWriter {
 
-    /// How long a browser waits before it comes back.
+    /// Tells the browser to reconnect after one second.
     private static final String RETRY = "retry: 1000\n\n";
 
     private final HttpExchange exchange;
@@ -26,7 +26,7 @@ final class ServerSentEventWriter {
         var headers = exchange.getResponseHeaders();
         headers.set("Content-Type", "text/event-stream; charset=utf-8");
         headers.set("Cache-Control", "no-store");
-        // Else nginx keeps events until it has a pageful.
+        // Otherwise nginx buffers the events.
         headers.set("X-Accel-Buffering", "no");
         exchange.sendResponseHeaders(200, 0);
         hasStarted = true;
@@ -37,8 +37,11 @@ final class ServerSentEventWriter {
         return hasStarted;
     }
 
-    /// @param id where the browser is to go on; empty: as before
-    /// @param json on one line
+    /// Sends one event.
+    ///
+    /// @param id the position at which the browser resumes after reconnecting; empty keeps the
+    ///   previous one
+    /// @param json must not contain line breaks
     void send(String name, String id, String json) throws IOException {
         write(
                 (id.isEmpty() ? "" : "id: " + id + "\n")
@@ -49,7 +52,7 @@ final class ServerSentEventWriter {
                         + "\n\n");
     }
 
-    /// Says that the stream is alive, if it said nothing for so long.
+    /// Sends a keep-alive comment if nothing has been written for `intervalMs`.
     void sendKeepAlive(long intervalMs) throws IOException {
         if (StreamTimer.nowMs() - lastWriteMs >= intervalMs) {
             write(":\n\n");

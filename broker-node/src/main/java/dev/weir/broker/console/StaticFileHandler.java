@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 
-/// The console's files, which lie in the program. Each is read when it is first asked for.
+/// Serves the console's static files from the classpath. Each file is cached on first use.
 final class StaticFileHandler {
 
     private static final String INDEX_FILE = "index.html";
@@ -30,13 +30,15 @@ final class StaticFileHandler {
 
     private final Map<String, StaticFile> cache = new ConcurrentHashMap<>();
 
-    /// @param etag of the content: the same in all nodes of one version, another in the next
+    /// A cached file.
+    ///
+    /// @param etag a hash of the content, so it is the same on all nodes of one version
     private record StaticFile(ConsoleResponse response, String etag) {}
 
     void serve(HttpExchange exchange, String path) throws IOException {
         var staticFile = find(path);
         if (staticFile == null) {
-            ConsoleResponse.text(404, "there is no such page").send(exchange);
+            ConsoleResponse.text(404, "page not found").send(exchange);
             return;
         }
         exchange.getResponseHeaders().set("ETag", staticFile.etag);
@@ -77,7 +79,7 @@ final class StaticFileHandler {
             var digest = MessageDigest.getInstance("SHA-256").digest(bytes);
             return '"' + HexFormat.of().formatHex(digest, 0, 12) + '"';
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java has SHA-256", e);
+            throw new IllegalStateException("SHA-256 is not available in this JVM", e);
         }
     }
 }

@@ -28,11 +28,11 @@ import java.util.TreeMap;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 
-/// The records of a topic as they come, for somebody who watches: those that match, and of many at
-/// once only some, with how many there were. One thread.
+/// Tails a topic for the console's live view. Each poll returns a limited number of new records
+/// that match a filter, and a count of the further matches. Not thread-safe.
 final class TopicTail implements AutoCloseable {
 
-    /// What a person sees go by in one step.
+    /// Further matches are only counted.
     private static final int MAX_RECORDS_PER_EVENT = 50;
 
     private static final int MAX_VALUE_BYTES = 2_000;
@@ -60,7 +60,9 @@ final class TopicTail implements AutoCloseable {
         long steps;
     }
 
-    /// @param partition its number; empty: all
+    /// The records to tail.
+    ///
+    /// @param partition the partition number, or an empty string for all partitions
     /// @param filter as in `SearchRequest`
     record Request(String topic, String partition, String filter) {}
 
@@ -70,10 +72,12 @@ final class TopicTail implements AutoCloseable {
         this.reader = reader;
     }
 
-    /// @param resumePositions places where reading goes on, as [#positions] gives them; partitions
-    ///   that it does not have begin at their end
-    /// @param hasLeader by partition number
-    /// @throws ApiException what was asked for cannot be
+    /// Starts tailing.
+    ///
+    /// @param resumePositions the offsets to resume at, in the format of [#positions]; other
+    ///   partitions start at their end
+    /// @param hasLeader tests whether the partition with a given number has a leader
+    /// @throws ApiException if the filter or the partition is invalid
     static TopicTail open(
             WeirClient client, Request request, String resumePositions, IntPredicate hasLeader) {
         var filter = RecordSearchFilter.of(request.filter);
@@ -87,7 +91,9 @@ final class TopicTail implements AutoCloseable {
                         .toList();
         if (partitions.isEmpty()) {
             throw new ApiException(
-                    ApiError.badField("partition", request.topic + " has no " + request.partition));
+                    ApiError.badField(
+                            "partition",
+                            "topic " + request.topic + " has no partition " + request.partition));
         }
         var tail = new TopicTail(request.topic, filter, client.reader(READER_CONFIG));
         try {
@@ -118,7 +124,8 @@ final class TopicTail implements AutoCloseable {
             if (hasLeader.test(partition.partition())) {
                 online.add(partition);
             } else {
-                // Asking for its end would block. The reader starts when there is a leader again.
+                // Fetching the end offset would block. The reader starts once there is a leader
+                // again.
                 reader.assign(partition, StartPosition.LATEST);
             }
         }
@@ -128,16 +135,16 @@ final class TopicTail implements AutoCloseable {
                         reader.assign(new TopicPartition(topic, number), StartPosition.at(offset)));
     }
 
-    /// `0:17,1:42`.
+    /// Returns the next offset of each partition, for example `0:17,1:42`.
     String positions() {
         return positions.entrySet().stream()
                 .map(position -> position.getKey() + ":" + position.getValue())
                 .collect(Collectors.joining(","));
     }
 
-    /// What came in this time, as JSON:
-    /// `{"partitions":[{"partition":0,"found":SearchResponse}],"more":0,"skipped":0}`; empty if
-    /// nothing did.
+    /// Reads for `timeoutMs` and returns the matches as JSON:
+    /// `{"partitions":[{"partition":0,"found":SearchResponse}],"more":0,"skipped":0}`. Returns
+    /// empty if no record matched or was skipped.
     Optional<String> poll(long timeoutMs) {
         long endMs = StreamTimer.nowMs() + timeoutMs;
         var found = new TreeMap<Integer, SearchResponse.Builder>();
@@ -197,7 +204,7 @@ final class TopicTail implements AutoCloseable {
                 }
             }
         } catch (RecordFormatException corrupt) {
-            // Who watches wants the next ones.
+            // Skip the rest of the corrupt batch and keep tailing.
         }
     }
 
@@ -205,7 +212,7 @@ final class TopicTail implements AutoCloseable {
         try {
             return PRINTER.print(records);
         } catch (InvalidProtocolBufferException e) {
-            throw new IllegalStateException("a message of ours has no JSON form", e);
+            throw new IllegalStateException("cannot convert a SearchResponse to JSON", e);
         }
     }
 

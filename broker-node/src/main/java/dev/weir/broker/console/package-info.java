@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-/// The door for browsers: pages, the API's calls as JSON, and what changes as a stream of events.
+/// The HTTP server of the web console. [ConsoleServer] routes requests to static files
+/// ([StaticFileHandler]), to the gRPC API in JSON form ([JsonGrpcBridge]), and to a stream of
+/// server-sent events ([ConsoleEventStream]).
 ///
-/// The pages lie beside the classes, in `console/`. They know nothing that a call does not tell.
+/// The static files are classpath resources under `console/`. They contain no cluster data and get
+/// everything through these endpoints.
 @NullMarked
 package dev.weir.broker.console;
 

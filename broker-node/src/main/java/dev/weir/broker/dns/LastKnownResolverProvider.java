@@ -12,11 +12,12 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
-/// Puts [FallbackDnsCache] behind every name lookup of the process, including those of Ratis, Netty
-/// and the controller's probes. The JVM finds it through `ServiceLoader` (JEP 418).
+/// A JVM-wide DNS resolver that falls back to a host's last known addresses when DNS is
+/// unavailable. It routes every lookup, including those of Ratis, Netty and the controller's
+/// probes, through [FallbackDnsCache]. The JVM loads it through `ServiceLoader` (JEP 418).
 ///
 /// The JDK's `networkaddress.cache.stale.ttl` is not sufficient: it makes one caller wait for each
-/// refresh, which takes 10 s or more while the name server is silent.
+/// refresh, which takes 10 s or more while the name server is unresponsive.
 public final class LastKnownResolverProvider extends InetAddressResolverProvider {
 
     /// Called by `ServiceLoader`.

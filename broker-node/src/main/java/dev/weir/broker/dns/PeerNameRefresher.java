@@ -17,9 +17,10 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.stream.Stream;
 
-/// Resolves the host names of all voters and brokers ahead of need: whenever the brokers change,
-/// and every 10 s. Two followers first connect to each other when their leader fails, and without
-/// this they would have no last known address to fall back to.
+/// Resolves the host names of all voters and brokers in advance, whenever the brokers change and
+/// every 10 s, so that cached addresses are available during a DNS outage. Two followers first
+/// connect to each other when their leader fails, and would otherwise have no address to fall back
+/// to.
 ///
 /// Lookups run in the background and do not wait for each other.
 public final class PeerNameRefresher implements ImageListener {
@@ -42,12 +43,15 @@ public final class PeerNameRefresher implements ImageListener {
 
     /// Starts refreshing.
     ///
-    /// @return stops it
+    /// @return an action that stops the refresher
     public static Runnable start(MetadataSource metadata) {
         var refresher = new PeerNameRefresher(metadata);
         var _ =
                 PeriodicTask.start(
-                        refresher.scheduler, PERIOD_MS, "peer names", refresher::refresh);
+                        refresher.scheduler,
+                        PERIOD_MS,
+                        "DNS refresh of peer host names",
+                        refresher::refresh);
         var subscription = metadata.subscribe(refresher);
         return () -> {
             subscription.close();

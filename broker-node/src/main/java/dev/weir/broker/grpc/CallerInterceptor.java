@@ -29,17 +29,20 @@ import java.net.SocketAddress;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/// Stands before every call: says who calls, and lets nothing in that the node's state forbids.
-/// What a principal may do is asked where the resource is known, through
-/// [Access][dev.weir.broker.security.AccessControl].
+/// A gRPC interceptor that attaches the caller's [RequestContext] to every call. It rejects calls
+/// while the node is not ready or if the connection exceeds the connection limit.
+///
+/// Authorization is checked later by [dev.weir.broker.security.AccessControl], once the resource is
+/// known.
 public final class CallerInterceptor implements ServerInterceptor {
 
     private static final Logger LOG = LoggerFactory.getLogger(CallerInterceptor.class);
 
-    /// Nodes need one another to start and to stop: their own calls are taken at every stage.
+    /// Internal services are available in every state, because nodes need each other to start and
+    /// stop.
     private static final String INTERNAL_SERVICE_PREFIX = "weir.internal.";
 
-    /// This door's name.
+    /// The protocol name in the request context.
     private static final String PROTOCOL = "grpc";
 
     private static final SocketAddress UNKNOWN = InetSocketAddress.createUnresolved("unknown", 0);
@@ -49,8 +52,10 @@ public final class CallerInterceptor implements ServerInterceptor {
     private final NodeReadiness state;
     private final boolean isInternal;
 
-    /// @param isInternal whether callers are nodes: what they say of their callers is believed, and
-    ///   nothing of theirs is forwarded on
+    /// Creates an interceptor.
+    ///
+    /// @param isInternal whether the callers are other nodes. If so, the principal in their headers
+    ///   is trusted and their requests are not forwarded again
     public CallerInterceptor(NodeReadiness state, boolean isInternal) {
         this.state = state;
         this.isInternal = isInternal;
@@ -60,7 +65,7 @@ public final class CallerInterceptor implements ServerInterceptor {
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         var method = call.getMethodDescriptor();
-        LOG.debug("call {}", method.getFullMethodName());
+        LOG.debug("Received gRPC call {}", method.getFullMethodName());
         var service = method.getServiceName();
         boolean isPublicApi =
                 service != null
@@ -76,8 +81,8 @@ public final class CallerInterceptor implements ServerInterceptor {
         return interceptCall(caller(call, principal, isInternal), call, headers, next);
     }
 
-    /// For calls from within this process, which say on whose behalf they are made. They are
-    /// forwarded like their caller's own.
+    /// Returns the interceptor for in-process calls, whose headers name the principal. These calls
+    /// may be forwarded like the original client's.
     static ServerInterceptor inProcess() {
         return new ServerInterceptor() {
             @Override
@@ -90,7 +95,8 @@ public final class CallerInterceptor implements ServerInterceptor {
         };
     }
 
-    /// Another door of this node says who came by it.
+    /// Substitutes the original client's protocol and address, if another adapter of this node
+    /// passed them in the headers.
     private static RequestContext withOriginalClient(RequestContext caller, Metadata headers) {
         var protocol = ForwardingHeaders.protocol(headers);
         var host = ForwardingHeaders.host(headers);
@@ -127,14 +133,14 @@ public final class CallerInterceptor implements ServerInterceptor {
                 isForwarded);
     }
 
-    /// Who makes the current call. A service asks where the call enters it, and passes the answer
-    /// on.
+    /// Returns the context of the current call. A handler reads it on entry and passes it on
+    /// explicitly.
     ///
-    /// @throws IllegalStateException outside of a call
+    /// @throws IllegalStateException if the thread is not handling a call
     public static RequestContext caller() {
         var caller = CALLER.get();
         if (caller == null) {
-            throw new IllegalStateException("no call has entered by this thread");
+            throw new IllegalStateException("the current thread is not handling a gRPC call");
         }
         return caller;
     }
@@ -144,7 +150,7 @@ public final class CallerInterceptor implements ServerInterceptor {
             return Optional.of(
                     ApiError.of(
                             ErrorReason.NODE_OVERLOADED,
-                            "the node has as many connections as it may; ask another node"));
+                            "the node has reached its connection limit; connect to another node"));
         }
         return isPublicApi ? state.rejection() : Optional.empty();
     }

@@ -15,10 +15,11 @@ import io.grpc.Status;
 
 import java.util.UUID;
 
-/// Refuses, unread, what was meant for another cluster, and tells each caller which one this is.
+/// A gRPC interceptor that rejects calls whose cluster id header names another cluster, before
+/// reading the request. It also adds this cluster's id to every response.
 ///
-/// A client follows addresses that nodes advertise, and one of them may lead here from where it
-/// runs: through a port forward, or since the address was given away.
+/// Clients connect to advertised addresses, which may lead to the wrong cluster through a port
+/// forward or after an address is reassigned.
 final class ClusterIdInterceptor implements ServerInterceptor {
 
     private final String clusterId;
@@ -41,7 +42,7 @@ final class ClusterIdInterceptor implements ServerInterceptor {
                                 ErrorReason.WRONG_CLUSTER,
                                 "this node belongs to cluster "
                                         + clusterId
-                                        + ", and the call is for another one"));
+                                        + ", but the request is for another cluster"));
         var trailers = rejection.getTrailers();
         wrapped.close(rejection.getStatus(), trailers == null ? new Metadata() : trailers);
         return new ServerCall.Listener<>() {};

@@ -6,9 +6,10 @@ import io.grpc.ServerTransportFilter;
 
 import org.jspecify.annotations.Nullable;
 
-/// Counts connections, and lets no calls in on one too many.
+/// Counts a listener's gRPC connections and marks those that exceed the limit, so that their calls
+/// are rejected.
 ///
-/// **Threading:** any thread.
+/// Thread-safe.
 final class ConnectionLimiter extends ServerTransportFilter {
 
     private static final Attributes.Key<Boolean> REJECTED =
@@ -18,15 +19,16 @@ final class ConnectionLimiter extends ServerTransportFilter {
     private final ConnectionCounter counter;
     private final Runnable onRejected;
 
-    /// The number of open connections.
+    /// Tracks the number of open connections.
     interface ConnectionCounter {
 
-        /// Adds, and gives the new number.
+        /// Adds `delta` and returns the new count.
         int add(int delta);
     }
 
-    /// @param counter adds to the number of connections and gives the new one
-    /// @param onRejected run for each connection too many
+    /// Creates a limiter.
+    ///
+    /// @param onRejected run for each connection that exceeds the limit
     ConnectionLimiter(int maxConnections, ConnectionCounter counter, Runnable onRejected) {
         this.maxConnections = maxConnections;
         this.counter = counter;
@@ -44,8 +46,8 @@ final class ConnectionLimiter extends ServerTransportFilter {
 
     @Override
     public void transportTerminated(@Nullable Attributes attributes) {
-        // There are none of a connection that ended before it spoke HTTP/2, which was never
-        // counted.
+        // The attributes are null if the connection ended before the HTTP/2 handshake. It was then
+        // never counted.
         if (attributes != null) {
             counter.add(-1);
         }

@@ -13,18 +13,14 @@ import dev.weir.mailbox.StreamTimer;
 
 import java.util.concurrent.Executor;
 
-/// What all reads of a node share.
+/// The dependencies and limits shared by all gRPC calls and streams that read records on a node.
 ///
-/// @param router finds partitions
-/// @param partitionCounts tells readers how many partitions topics have
-/// @param forwarding for what other nodes lead
-/// @param limits what readers are held to
-/// @param memory bounds the records that have been read and not sent
-/// @param subscriptions bounds the subscriptions of all fetch streams together
-/// @param workers bounded; decodes structured reads
-/// @param timers for silent streams and waiting reads
-/// @param meters counts
-/// @param streams the node's open streams
+/// @param partitionCounts notifies consumers of topics' partition counts
+/// @param forwarding used for partitions that other nodes lead
+/// @param memory limits the records that have been read but not yet sent
+/// @param subscriptions limits the subscriptions of all fetch streams together
+/// @param workers a bounded pool that decodes records for structured reads
+/// @param timers runs idle timeouts and the timeouts of waiting reads
 public record FetchContext(
         PartitionRouter router,
         PartitionCountNotifier partitionCounts,

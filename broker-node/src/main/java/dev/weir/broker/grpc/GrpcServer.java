@@ -28,32 +28,32 @@ import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
-/// A listener, for clients or for other nodes: HTTP/2 by grpc-netty, every limit set, calls run on
-/// the event loops.
+/// A gRPC listener for either clients or other nodes. It configures grpc-netty with explicit limits
+/// and can share its port with the Kafka protocol. Calls run directly on the event loops.
 ///
-/// **Threading:** [#start] and [#close] by the owner.
+/// Only the owner calls [#start] and [#close].
 public final class GrpcServer implements AutoCloseable {
 
-    /// HTTP/2 streams reset by either side that a client's connection may have in a window
-    /// (CVE-2023-44487, CVE-2025-8671). One between nodes carries the calls of many clients: what
-    /// they give up must not end those of the others. A client resets every call that is refused
-    /// while it is still sending, so the limit is several times the default number of concurrent
-    /// calls.
+    /// The maximum number of HTTP/2 stream resets, by either side, on a client connection per
+    /// window (CVE-2023-44487, CVE-2025-8671). A client resets every call that is rejected while it
+    /// is still sending, so the limit is several times the default number of concurrent calls.
+    /// Connections between nodes are exempt: they carry the calls of many clients, and one client's
+    /// cancellations must not end the calls of the others.
     private static final int MAX_RESETS = 1_000;
 
     private static final int RESET_WINDOW_S = 30;
     private static final int MAX_HEADER_BYTES = 8 * 1024;
 
-    /// What a peer may have on its way, in bytes: five batches of 256 KiB, as a producer sends to
-    /// one partition, fit in. With 1 MiB it would stop and wait for each grant. A connection that
-    /// is not read keeps as much in memory.
+    /// The HTTP/2 flow-control window. It fits the five batches of 256 KiB that a producer may have
+    /// in flight to one partition; with 1 MiB, the producer would wait for each window update. A
+    /// connection that is not being read buffers this much.
     private static final int FLOW_WINDOW_BYTES = 2 * 1024 * 1024;
 
-    /// Silence after which a peer is asked whether it lives: gRPC takes no shorter time.
+    /// The idle time after which a keep-alive ping is sent. This is gRPC's minimum.
     public static final long KEEP_ALIVE_TIME_MS = 10_000;
 
-    /// What gRPC logs, with a stack trace, whenever a peer sends nonsense: not above DEBUG a
-    /// request.
+    /// These log a stack trace whenever a peer sends malformed data. Nothing should be logged above
+    /// DEBUG per request.
     private static final List<Logger> NOISY_LOGGERS =
             List.of(
                     Logger.getLogger("io.grpc.netty.NettyServerStream"),
@@ -68,25 +68,24 @@ public final class GrpcServer implements AutoCloseable {
     private final Server server;
     private final HealthStatusManager health;
 
-    /// Who connects.
+    /// The kind of peer that a listener serves.
     public enum PeerType {
-        /// Anybody: silent connections end, old ones too.
+        /// Untrusted clients. Connections have a maximum idle time and a maximum age.
         CLIENTS,
-        /// Other nodes of the cluster: connections stay, and dead ones are noticed fast.
+        /// Other nodes of the cluster. Connections are kept indefinitely, and dead ones are
+        /// detected quickly.
         NODES
     }
 
-    /// Where to listen, and how much to let in.
+    /// The address and limits of a listener.
     ///
-    /// @param address port 0 for any free one
-    /// @param maxMessageBytes largest message, before and after its decompression
-    /// @param maxCalls unfinished calls of one connection
-    /// @param maxConnections connections, over all peers
-    /// @param keepAliveTimeoutMs how long a peer that was silent for [#KEEP_ALIVE_TIME_MS] may take
-    ///   to answer a ping before its connection is closed
-    /// @param peerType who connects
-    /// @param clusterId what the node belongs to: calls of clients that are for another cluster are
-    ///   refused
+    /// @param address port 0 selects any free port
+    /// @param maxMessageBytes the maximum message size, both before and after decompression
+    /// @param maxCalls the maximum number of concurrent calls per connection
+    /// @param maxConnections the maximum number of connections from all peers
+    /// @param keepAliveTimeoutMs the time to wait for a ping response before closing the
+    ///   connection; see [#KEEP_ALIVE_TIME_MS]
+    /// @param clusterId this node's cluster; client calls for another cluster are rejected
     public record ListenerConfig(
             InetSocketAddress address,
             int maxMessageBytes,
@@ -101,7 +100,7 @@ public final class GrpcServer implements AutoCloseable {
         this.health = health;
     }
 
-    /// Listens, for gRPC alone.
+    /// Starts a listener that serves only gRPC.
     ///
     /// @throws IOException if the address cannot be bound
     public static GrpcServer start(
@@ -114,11 +113,12 @@ public final class GrpcServer implements AutoCloseable {
         return start(listener, loops, services, state, metrics, null);
     }
 
-    /// Listens; the health service says NOT_SERVING until [#setServing].
+    /// Starts a listener. The gRPC health service reports `NOT_SERVING` until [#setServing] is
+    /// called.
     ///
-    /// @param loops serve the connections; closed by their owner, after the server
-    /// @param services ours; health and reflection are added
-    /// @param otherProtocol spoken at the same port; `null`: none
+    /// @param loops serve the connections; the caller closes them after the server
+    /// @param services Weir's services; health and reflection are added
+    /// @param otherProtocol a second protocol to serve on the same port, or null
     /// @throws IOException if the address cannot be bound
     public static GrpcServer start(
             ListenerConfig listener,
@@ -156,7 +156,8 @@ public final class GrpcServer implements AutoCloseable {
                         .addService(legacyReflection());
         if (listener.peerType() == PeerType.CLIENTS) {
             builder.intercept(
-                    new ClusterIdInterceptor(listener.clusterId())); // runs before the one above
+                    new ClusterIdInterceptor(
+                            listener.clusterId())); // Runs before CallerInterceptor.
         }
         services.forEach(builder::addService);
         applyLimits(builder, listener);
@@ -202,19 +203,19 @@ public final class GrpcServer implements AutoCloseable {
                 .maxConnectionAgeGrace(5, TimeUnit.MINUTES);
     }
 
-    /// The port that is listened on.
+    /// Returns the bound port.
     public int port() {
         return server.getPort();
     }
 
-    /// From now on the health service says SERVING, or not.
+    /// Sets the status that the gRPC health service reports.
     public void setServing(boolean isServing) {
         health.setStatus(
                 HealthStatusManager.SERVICE_NAME_ALL_SERVICES,
                 isServing ? ServingStatus.SERVING : ServingStatus.NOT_SERVING);
     }
 
-    /// Takes no new calls; those under way may finish for so long.
+    /// Stops accepting calls, waits up to `graceMs` for those in progress, and cancels the rest.
     public void stop(long graceMs) {
         health.enterTerminalState();
         server.shutdown();
@@ -246,7 +247,7 @@ public final class GrpcServer implements AutoCloseable {
         }
     }
 
-    /// Many tools still ask for v1alpha.
+    /// Returns the v1alpha reflection service, which many tools still use.
     @SuppressWarnings("deprecation")
     private static BindableService legacyReflection() {
         return io.grpc.protobuf.services.ProtoReflectionService.newInstance();

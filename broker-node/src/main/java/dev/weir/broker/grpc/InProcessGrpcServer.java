@@ -18,9 +18,10 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.UUID;
 
-/// The node's services as its own code calls them: the same as from outside, without a connection.
+/// An in-process gRPC server that lets the node's own code call its services through the regular
+/// client API, without a network connection.
 ///
-/// **Threading:** any thread.
+/// Thread-safe.
 public final class InProcessGrpcServer implements AutoCloseable {
 
     private final String name = "weir-" + UUID.randomUUID();
@@ -35,13 +36,14 @@ public final class InProcessGrpcServer implements AutoCloseable {
         try {
             server = builder.build().start();
         } catch (IOException e) {
-            throw new UncheckedIOException("a name in this process cannot be taken", e);
+            throw new UncheckedIOException("failed to start the in-process gRPC server", e);
         }
     }
 
-    /// A client of this node only, which carries calls on to others where it must.
+    /// Creates a client that connects only to this node, which forwards requests to other nodes as
+    /// needed.
     ///
-    /// @param principal on whose behalf it calls
+    /// @param principal the principal on whose behalf all calls are made
     public WeirClient client(Principal principal) {
         var config =
                 ConnectionConfig.of(ConnectionConfig.DEFAULT_BOOTSTRAP_SERVERS)
@@ -55,7 +57,7 @@ public final class InProcessGrpcServer implements AutoCloseable {
                                 .build());
     }
 
-    /// A connection of this node to itself. Each call says for whom it is, see
+    /// Opens a channel to this server. Each call must name its principal through
     /// [ForwardingHeaders#interceptor].
     public ManagedChannel connect() {
         return InProcessChannelBuilder.forName(name).directExecutor().build();

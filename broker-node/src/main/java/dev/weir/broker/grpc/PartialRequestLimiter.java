@@ -15,15 +15,15 @@ import org.jspecify.annotations.Nullable;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
-/// Counts the network buffers of unary requests that have arrived in part. A client sends its
-/// concurrent calls interleaved, so hundreds of large requests can be incomplete at once, and
-/// HTTP/2 flow control limits each of them but not their sum. A call whose next bytes do not fit is
-/// refused, which leaves its memory to the others.
+/// Limits the total size of partially received unary gRPC requests. HTTP/2 flow control limits each
+/// request but not their sum, and a client that interleaves its calls can have hundreds of large
+/// requests incomplete at once. A call whose next bytes do not fit is rejected, which frees its
+/// memory for the others.
 ///
-/// **Threading:** thread-safe. Each tracer is used by its connection's event loop.
+/// Thread-safe. Each tracer is used by its connection's event loop.
 final class PartialRequestLimiter extends ServerStreamTracer.Factory {
 
-    /// Requests up to this size are never refused.
+    /// Requests up to this size are never rejected.
     private static final int MAX_UNCOUNTED_BYTES = 16 << 10;
 
     private static final int HEAP_DIVISOR = 8;
@@ -32,8 +32,10 @@ final class PartialRequestLimiter extends ServerStreamTracer.Factory {
 
     private final MemoryBudget budget;
 
+    /// Creates a limiter.
+    ///
     /// @param heapBytes the maximum heap size, which is also the JVM's limit for network buffers
-    /// @param maxMessageBytes the largest request, which must fit
+    /// @param maxMessageBytes the size of the largest request, which must fit
     PartialRequestLimiter(long heapBytes, int maxMessageBytes) {
         this.budget = new MemoryBudget(Math.max(heapBytes / HEAP_DIVISOR, 2L * maxMessageBytes));
     }
@@ -59,7 +61,7 @@ final class PartialRequestLimiter extends ServerStreamTracer.Factory {
         private final AtomicLong countedBytes = new AtomicLong();
         private long receivedBytes;
 
-        /// `null` while nothing is to be counted.
+        /// Null while the call is not being counted.
         private volatile @Nullable Consumer<ApiError> onRejected;
 
         @Override

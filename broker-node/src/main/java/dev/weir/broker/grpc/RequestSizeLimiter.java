@@ -32,21 +32,22 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Objects;
 
-/// Bounds the heap that the requests of one gRPC method take. A message with too many parts is
-/// refused before it is parsed, and a large unary request is counted until its call ends. Produce
-/// requests are counted by their service, in another budget.
+/// Limits the heap used by the parsed requests of one gRPC method. A message with too many parts
+/// (fields and list elements) is rejected before it is parsed, and a large unary request is charged
+/// to a memory budget until its call ends. Produce requests are charged by their own handler, to
+/// another budget.
 ///
-/// **Threading:** thread-safe.
+/// Thread-safe.
 ///
-/// @param <Q> the request, a protobuf message
-/// @param <A> the response
+/// @param <Q> the request type, a protobuf message
+/// @param <A> the response type
 public final class RequestSizeLimiter<Q, A>
         implements MethodDescriptor.Marshaller<Q>, ServerCallHandler<Q, A> {
 
     /// Unary requests up to this size are bounded by the queue that they wait in.
     private static final int MAX_UNCOUNTED_BYTES = 1024;
 
-    /// The assumed ratio of the heap that a unary request takes to its size on the wire.
+    /// The assumed ratio of a parsed unary request's heap size to its wire size.
     private static final int PARSED_FACTOR = 8;
 
     private final MethodDescriptor.Marshaller<Q> marshaller;
@@ -54,7 +55,7 @@ public final class RequestSizeLimiter<Q, A>
     private final MemoryBudget budget;
     private final int maxParts;
 
-    /// An empty message that stands for a refused one. A marshaller cannot end a call with a clear
+    /// An empty message that replaces a rejected one. A marshaller cannot end a call with a clear
     /// error, so it passes this to the listener.
     private final Q rejectedMarker;
 
@@ -68,9 +69,9 @@ public final class RequestSizeLimiter<Q, A>
         this.rejectedMarker = (Q) empty.newBuilderForType().build();
     }
 
-    /// Returns the service with a guard on each method.
+    /// Returns a copy of `service` with a limiter on each method.
     ///
-    /// @param budget counts unary requests, and determines the largest number of parts
+    /// @param budget is charged for unary requests, and determines the maximum number of parts
     public static ServerServiceDefinition wrap(
             ServerServiceDefinition service, MemoryBudget budget) {
         var methods = service.getMethods().stream().map(method -> wrap(method, budget)).toList();
@@ -181,7 +182,9 @@ public final class RequestSizeLimiter<Q, A>
         }
 
         @Override
-        @SuppressWarnings("ReferenceEquality") // It equals an empty request.
+        @SuppressWarnings(
+                "ReferenceEquality") // The marker is equal to any empty request, so it is compared
+        // by identity.
         public void onMessage(Q request) {
             if (isRejected) {
                 return;

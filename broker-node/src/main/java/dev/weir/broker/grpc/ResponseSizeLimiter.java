@@ -26,11 +26,11 @@ import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/// Counts large responses until the transport has sent them, and fails a call with
-/// `NODE_OVERLOADED` if its response does not fit. Calls that carry records are counted by their
-/// services, and are left out.
+/// A gRPC interceptor that limits the memory held by large responses until they are sent. It fails
+/// a call with `NODE_OVERLOADED` if its response does not fit. Produce, fetch and consume calls are
+/// exempt, because their handlers account for their own memory.
 ///
-/// **Threading:** thread-safe.
+/// Thread-safe.
 public record ResponseSizeLimiter(ResponseMemory memory) implements ServerInterceptor {
 
     private static final Logger LOG = LoggerFactory.getLogger(ResponseSizeLimiter.class);
@@ -127,7 +127,8 @@ public record ResponseSizeLimiter(ResponseMemory memory) implements ServerInterc
             }
         }
 
-        /// A server cannot reset a call that it has already closed.
+        /// Closes the whole connection, because a server cannot reset a call that it has already
+        /// closed.
         private void closeConnection() {
             var channel = getAttributes().get(ProtocolDetector.CHANNEL);
             if (channel != null) {
@@ -137,7 +138,7 @@ public record ResponseSizeLimiter(ResponseMemory memory) implements ServerInterc
                         .log(
                                 "Closing the connection of a client that does not read its"
                                         + " response: other clients need the memory");
-                // From the head of the pipeline: HTTP/2's own close waits for open streams.
+                // Bypass the pipeline, because the HTTP/2 handler's close waits for open streams.
                 channel.eventLoop().execute(() -> channel.unsafe().close(channel.voidPromise()));
             }
         }
@@ -148,7 +149,8 @@ public record ResponseSizeLimiter(ResponseMemory memory) implements ServerInterc
         }
 
         void releaseIfSent() {
-            // A unary call is reported as ready only by its end.
+            // gRPC sends no onReady for a unary call, so only its end shows that the response was
+            // sent.
             if (isEnded
                     || (!getMethodDescriptor().getType().serverSendsOneMessage() && isReady())) {
                 for (var lease = unsent.poll(); lease != null; lease = unsent.poll()) {

@@ -10,21 +10,20 @@ import dev.weir.replica.clock.core.ClockAnomaly;
 import java.util.List;
 import java.util.UUID;
 
-/// Who answers.
+/// The node's identity, build version and clock state, from which `GetServerInfo` responses are
+/// built.
 ///
-/// @param clusterId the cluster
-/// @param nodeId this node
-/// @param version of the build
-/// @param commit that the build was made from; empty if it does not say
-/// @param clock whether the node's clock is believed
+/// @param commit the git commit of the build; empty if unknown
+/// @param clock reports whether the node's clock is reliable
 public record ServerIdentity(
         UUID clusterId, int nodeId, String version, String commit, ClockMonitor clock) {
 
-    /// What a caller may count on beyond the plain contract.
+    /// The optional features that are advertised to clients.
     private static final List<String> FEATURES =
             List.of("idempotent-produce", "structured-records", "time-travel", "watch");
 
-    /// Why the node removes nothing for its age now, for people; empty: it does.
+    /// Returns a description of the clock anomaly that currently suspends time-based retention, or
+    /// an empty string if there is none.
     public String clockWarning() {
         return clock.anomaly().map(ClockAnomaly::description).orElse("");
     }

@@ -5,9 +5,9 @@ import dev.weir.mailbox.StreamTimer;
 
 import java.util.function.BooleanSupplier;
 
-/// Ends a stream that is silent for too long.
+/// Runs a callback that closes a gRPC stream once the stream has been inactive for a given time.
 ///
-/// **Threading:** any thread.
+/// Thread-safe.
 public final class StreamIdleTimeout {
 
     private final StreamTimer timers;
@@ -17,9 +17,11 @@ public final class StreamIdleTimeout {
     private volatile long lastActiveMs = StreamTimer.nowMs();
     private volatile boolean closed;
 
-    /// @param idleMs silence that is too long
-    /// @param mayBeIdle whether the silence is the other side's: nothing is owed to it
-    /// @param onIdle ends the stream; called at most once
+    /// Creates a timeout, which is inactive until [#start].
+    ///
+    /// @param mayBeIdle returns false while the server still owes the client a response, which
+    ///   restarts the timeout
+    /// @param onIdle closes the stream; called at most once
     public StreamIdleTimeout(
             StreamTimer timers, long idleMs, BooleanSupplier mayBeIdle, Runnable onIdle) {
         this.timers = timers;
@@ -32,7 +34,7 @@ public final class StreamIdleTimeout {
         schedule(idleMs);
     }
 
-    /// Something happened.
+    /// Records activity, which restarts the timeout.
     public void touch() {
         lastActiveMs = StreamTimer.nowMs();
     }

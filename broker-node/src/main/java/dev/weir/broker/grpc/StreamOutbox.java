@@ -10,12 +10,13 @@ import org.slf4j.LoggerFactory;
 
 import java.util.ArrayDeque;
 
-/// The answers of one stream: sent one at a time, in the order they were offered, and only while
-/// the transport takes them. Bounded by its users: each lets no more in than it may still answer.
+/// The outgoing message queue of one gRPC stream. It sends messages one at a time, in order, and
+/// only while the transport is ready. The queue is unbounded, so callers must limit the requests
+/// that they accept.
 ///
-/// **Threading:** any thread may offer; whoever finds nobody sending sends.
+/// Thread-safe. A calling thread does the sending unless another thread already is.
 ///
-/// @param <T> the message
+/// @param <T> the message type
 public final class StreamOutbox<T> {
 
     private static final Logger LOG = LoggerFactory.getLogger(StreamOutbox.class);
@@ -28,14 +29,15 @@ public final class StreamOutbox<T> {
     private boolean endOffered;
     private @Nullable Throwable endError;
 
-    /// @param out the stream
-    /// @param afterSend run after each message that was sent, by the sending thread
+    /// Creates an outbox for `out`.
+    ///
+    /// @param afterSend run on the sending thread after each message
     public StreamOutbox(ServerCallStreamObserver<T> out, Runnable afterSend) {
         this.out = out;
         this.afterSend = afterSend;
     }
 
-    /// Queues a message behind the others. Dropped when the stream has ended.
+    /// Queues a message, or drops it if the stream has ended.
     public void offer(T message) {
         synchronized (queue) {
             if (ended || endOffered) {
@@ -46,13 +48,13 @@ public final class StreamOutbox<T> {
         drain();
     }
 
-    /// Completes the stream once everything offered before is sent.
+    /// Completes the stream after all queued messages are sent.
     public void complete() {
         end(null);
     }
 
-    /// Ends the stream with an error once everything offered before is sent. A reader that does not
-    /// read hears it at once: what is queued is dropped.
+    /// Fails the stream after all queued messages are sent. If the transport is not ready, drops
+    /// them instead, so that the error is not delayed.
     public void fail(Throwable error) {
         synchronized (queue) {
             if (!out.isReady()) {
@@ -62,7 +64,7 @@ public final class StreamOutbox<T> {
         end(error);
     }
 
-    /// The stream is gone: nothing is sent any more.
+    /// Drops all queued and future messages. Used when the call has been cancelled or closed.
     public void discard() {
         synchronized (queue) {
             ended = true;
@@ -70,12 +72,12 @@ public final class StreamOutbox<T> {
         }
     }
 
-    /// The transport takes messages again.
+    /// Resumes sending. Must be called when the transport becomes ready.
     public void onReady() {
         drain();
     }
 
-    /// Messages not sent yet.
+    /// Returns the number of queued messages.
     int size() {
         synchronized (queue) {
             return queue.size();
@@ -110,16 +112,17 @@ public final class StreamOutbox<T> {
         try {
             out.onNext(message);
         } catch (IllegalStateException | StatusRuntimeException closed) {
-            // The call ended under our hands; its handler for that does the rest.
+            // The call ended concurrently. Its cancellation handler cleans up.
             discard();
         } catch (RuntimeException | Error failure) {
-            // gRPC has closed the call. Nobody would hear what else is queued.
-            LOG.error("An answer could not be sent", failure);
+            // gRPC has closed the call, so the remaining messages cannot be delivered.
+            LOG.error("Failed to send a response on a gRPC stream", failure);
             discard();
         }
     }
 
-    /// The next message to send; null when there is none now, and then nobody is sending.
+    /// Returns the next message. If none can be sent now, clears `sending`, ends the stream if that
+    /// is due, and returns null.
     private @Nullable T next() {
         boolean endsNow;
         synchronized (queue) {

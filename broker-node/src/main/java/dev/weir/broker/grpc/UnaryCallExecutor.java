@@ -19,14 +19,14 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 
-/// Answers calls that are one question and one answer, on a small pool.
+/// Runs the handlers of unary gRPC calls on a bounded thread pool and sends their results or errors
+/// to the client.
 ///
-/// @param api name of the service, for the counters
+/// @param api the service's name in metrics
 public record UnaryCallExecutor(String api, Executor pool, RequestMeters meters) {
 
-    /// Runs the question on the pool, in the call's context, and answers with what its stage gives.
-    ///
-    /// @param handler given who asks
+    /// Runs `handler` on the pool, in the call's gRPC context, and responds with its result.
+    /// Rejects the call with `NODE_OVERLOADED` if the pool's queue is full.
     public <T> void execute(
             StreamObserver<T> responseObserver,
             Function<RequestContext, CompletionStage<T>> handler) {
@@ -40,7 +40,7 @@ public record UnaryCallExecutor(String api, Executor pool, RequestMeters meters)
     }
 
     private static ApiError overloaded() {
-        return ApiError.of(ErrorReason.NODE_OVERLOADED, "too many calls at once; repeat");
+        return ApiError.of(ErrorReason.NODE_OVERLOADED, "too many concurrent requests; retry");
     }
 
     public void reject(StreamObserver<?> responseObserver, ApiError error) {
@@ -70,7 +70,7 @@ public record UnaryCallExecutor(String api, Executor pool, RequestMeters meters)
                 });
     }
 
-    /// What made a stage fail, without what stages put around it.
+    /// Returns the cause of `failure` without its `CompletionException` wrappers.
     public static Throwable unwrap(Throwable failure) {
         Throwable cause = failure;
         while (cause instanceof CompletionException && cause.getCause() != null) {

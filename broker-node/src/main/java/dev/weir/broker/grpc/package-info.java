@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The gRPC door: the listener, and what every call and stream needs of it.
+/// The gRPC protocol adapter: the listener ([GrpcServer]), its interceptors and limits, and helpers
+/// shared by all handlers, such as [StreamOutbox] and [UnaryCallExecutor].
 ///
-/// Each service has a package of its own below this one. A service translates, calls a room, and
-/// translates back; it holds no state but its connection's. Nothing here blocks a network thread.
+/// The handlers are in the subpackages. A handler converts a request, calls a service and converts
+/// the result, and holds only per-connection state. Nothing here blocks a network thread.
 @NullMarked
 package dev.weir.broker.grpc;
 

@@ -12,7 +12,7 @@ import org.apache.kafka.common.protocol.Errors;
 
 import java.util.regex.Pattern;
 
-/// Says which requests are served, and in which versions: a client's first question.
+/// Handles Kafka's ApiVersions request, which returns the supported APIs and their version ranges.
 final class ApiVersionsHandler implements KafkaApiHandler<ApiVersionsRequestData> {
 
     private static final int FIRST_VERSION_WITH_SOFTWARE = 3;
@@ -40,7 +40,7 @@ final class ApiVersionsHandler implements KafkaApiHandler<ApiVersionsRequestData
                                 .setErrorCode(Errors.INVALID_REQUEST.code()));
     }
 
-    /// @param error whether the question was understood
+    /// Builds a response that lists all supported APIs, with the given error code.
     ApiVersionsResponseData buildResponse(Errors error) {
         var response = new ApiVersionsResponseData().setErrorCode(error.code());
         for (var api : handlers.apis()) {
@@ -55,8 +55,9 @@ final class ApiVersionsHandler implements KafkaApiHandler<ApiVersionsRequestData
         return response;
     }
 
-    /// What a cluster has agreed to use, in Kafka's words: groups that the coordinator assigns. The
-    /// lowest level is not 0, which Kafka's Java clients from 3.3 to 3.7 take for a broken answer.
+    /// Advertises a feature as supported and finalized; `group.version` 1 enables server-side
+    /// assignment (KIP-848). The minimum level is not 0, because Kafka's Java clients 3.3 to 3.7
+    /// reject such a response.
     private static void addFeature(ApiVersionsResponseData response, String name, int level) {
         response.supportedFeatures()
                 .add(
@@ -73,8 +74,8 @@ final class ApiVersionsHandler implements KafkaApiHandler<ApiVersionsRequestData
                                 .setMaxVersionLevel((short) level));
     }
 
-    /// Clients of librdkafka take a lowest version of 3 for a broker that cannot compress
-    /// (KAFKA-18659). Versions below that are refused when they come.
+    /// Returns the minimum version to advertise. It is 0 for Produce, because librdkafka disables
+    /// compression if it is 3 (KAFKA-18659). Produce requests below version 3 are still rejected.
     private static short minVersion(KafkaApi api) {
         return api == KafkaApi.PRODUCE ? 0 : api.minVersion();
     }

@@ -7,10 +7,10 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 
 import java.nio.ByteBuffer;
 
-/// Reads a request and limits the number of its parts (numbers, strings and lists), because two
-/// bytes on the wire can become objects of several hundred.
+/// The buffer from which a Kafka request is parsed. It limits the number of parsed parts (numbers,
+/// strings and lists), because two bytes on the wire can become several hundred bytes of objects.
 ///
-/// **Threading:** not thread-safe.
+/// Not thread-safe.
 final class BoundedRequestReader extends ByteBufferAccessor {
 
     /// The estimated heap for a request in flight, apart from its parts.
@@ -32,7 +32,9 @@ final class BoundedRequestReader extends ByteBufferAccessor {
     private void count() {
         if (++parts > maxParts) {
             throw new IllegalArgumentException(
-                    "a request of more than " + maxParts + " parts; send several");
+                    "the request has more than "
+                            + maxParts
+                            + " fields and list elements; split it into several");
         }
     }
 
@@ -54,7 +56,8 @@ final class BoundedRequestReader extends ByteBufferAccessor {
         return super.readUnsignedVarint();
     }
 
-    /// Lists are made as long as they say they are if no more bytes than this are left.
+    /// Caps the reported size, because Kafka's parsers preallocate a list of any declared length up
+    /// to this value.
     @Override
     public int remaining() {
         return Math.min(super.remaining(), ParsedRequestLimits.MAX_PART_LIMIT - parts);

@@ -7,19 +7,19 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.Objects;
 
-/// Tells a client that is slow from one that has given up, or holds memory for bytes that never
-/// come.
+/// Decides when to close a Kafka connection because it is idle, its client has stopped reading
+/// responses, or a partial request that holds memory arrives too slowly.
 ///
-/// **Threading:** the connection's event loop. Times are monotonic milliseconds.
+/// Not thread-safe: used only on the connection's event loop. Times are monotonic milliseconds.
 final class ConnectionTimeouts {
 
-    /// Silence after which a connection is closed, as with Kafka's own brokers.
+    /// Matches the default of Kafka's `connections.max.idle.ms`.
     private static final long IDLE_TIMEOUT_MS = 10 * 60_000L;
 
-    /// How long an answer may wait without a byte of it being read.
+    /// How long a response may wait without the client reading any of it.
     private static final long WRITE_STALL_TIMEOUT_MS = 60_000;
 
-    /// How long a request may come slower than that.
+    /// The grace period before a partial request must arrive at [#MIN_BYTES_PER_MS].
     private static final long REQUEST_GRACE_MS = 15_000;
 
     private static final long MIN_BYTES_PER_MS = 64;
@@ -28,7 +28,7 @@ final class ConnectionTimeouts {
     private long lastWriteProgressMs;
     private @Nullable PendingWrite pendingWrite;
 
-    /// What has not left yet: while any of it changes, somebody reads.
+    /// A snapshot of the unsent data. Any change shows that the client is reading.
     private record PendingWrite(int part, long partBytes, long totalBytes) {}
 
     ConnectionTimeouts(long nowMs) {
@@ -36,15 +36,15 @@ final class ConnectionTimeouts {
         lastWriteProgressMs = nowMs;
     }
 
-    /// Something came or was answered.
+    /// Records that bytes arrived or a response completed.
     void recordActivity(long nowMs) {
         lastActiveMs = nowMs;
     }
 
-    /// Whether the connection is to be closed. To be asked every few seconds.
+    /// Returns whether the connection should be closed. Must be called every few seconds.
     ///
-    /// @param frame a request of which more is awaited
-    /// @param pendingResponses answers that the client waits for
+    /// @param frame the partially received request, if any
+    /// @param pendingResponses the number of responses that the client is waiting for
     boolean isExpired(
             Channel channel, @Nullable RequestFrame frame, int pendingResponses, long nowMs) {
         var current = pendingWrite(channel);

@@ -27,51 +27,56 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
-/// A request that came whole, until it is answered.
+/// A fully received Kafka request until its response is sent. It parses the request, runs its
+/// handler, encodes the response, and accounts for the memory of both.
 final class InFlightRequest implements KafkaCall {
 
     private static final Logger LOG = LoggerFactory.getLogger(InFlightRequest.class);
 
     private static final String INTERNAL_ERROR_CAUSE = "internal_error";
 
-    /// Key, version and number of a request.
+    /// The size of the API key, the version and the correlation id.
     static final int MIN_HEADER_BYTES = 8;
 
-    /// The connection.
+    /// The operations that a request needs from its connection.
     interface Host {
 
         RequestContext caller();
 
         KafkaListenerContext context();
 
-        /// What takes long, in the order of the requests.
+        /// Returns the executor that runs expensive work in request order.
         SerialExecutor orderedExecutor();
 
         ChannelHandlerContext handlerContext();
 
-        /// Runs it on the event loop.
+        /// Runs `task` on the event loop.
         void execute(Runnable task);
 
-        /// On the event loop only.
+        /// Returns the connection's attribute of the given type, creating it on first use. Event
+        /// loop only.
         <T extends AutoCloseable> T connectionAttribute(Class<T> type, Supplier<T> factory);
 
-        /// On the event loop only.
+        /// Returns whether the connection is closed. Event loop only.
         boolean isEnded();
 
-        /// On the event loop only.
+        /// Queues the response to `call` for sending. Event loop only.
         void onResponse(InFlightRequest call, EncodedResponse response);
 
-        /// On the event loop only.
+        /// Closes the connection after its pending responses. Event loop only.
         ///
-        /// @param cause as the metric has it
+        /// @param cause the metric label
+        /// @param reason the text for the log
         void disconnect(String cause, String reason);
 
         /// Closes the connection at once and drops unsent responses. Thread-safe.
         void closeSlowConsumer();
     }
 
-    /// @param parts bytes to send; none if there is nothing to say
-    /// @param onSent run when they have left, or never will
+    /// A serialized response.
+    ///
+    /// @param parts the bytes to send; empty if the request gets no response
+    /// @param onSent run when they have been sent or dropped
     record EncodedResponse(List<ByteBuf> parts, Runnable onSent) {
 
         private static final EncodedResponse NONE = new EncodedResponse(List.of(), () -> {});
@@ -115,9 +120,9 @@ final class InFlightRequest implements KafkaCall {
         this.errorResponse = errorResponse;
     }
 
-    /// Reads a request's header.
+    /// Parses the header of a request.
     ///
-    /// @throws RuntimeException if the bytes are no request that is served
+    /// @throws RuntimeException if it is malformed, or the API or version is not supported
     static InFlightRequest read(RequestFrame frame, KafkaHandlerRegistry handlers, Host host) {
         var bytes = frame.buffer();
         short key = bytes.getShort(0);
@@ -127,17 +132,18 @@ final class InFlightRequest implements KafkaCall {
                         .orElseThrow(
                                 () ->
                                         new IllegalArgumentException(
-                                                "key " + key + " is not served"));
+                                                "API key " + key + " is not supported"));
         var api = registration.api();
         var accessor =
                 new BoundedRequestReader(
                         bytes, ParsedRequestLimits.maxParts(host.context().budget(key)));
         if (!api.supportsVersion(version)) {
             if (api != KafkaApi.API_VERSIONS) {
-                throw new IllegalArgumentException(api + " in version " + version);
+                throw new IllegalArgumentException(
+                        "version " + version + " of " + api + " is not supported");
             }
-            // Of a client that is newer than this node: it is told what there is, in the oldest
-            // version, and asks again.
+            // The client is newer than this node. Respond in version 0 with the supported versions,
+            // so that it can retry.
             var header =
                     new RequestHeaderData()
                             .setRequestApiKey(key)
@@ -155,7 +161,7 @@ final class InFlightRequest implements KafkaCall {
         return new InFlightRequest(host, registration, header, accessor, frame, null);
     }
 
-    /// The size of the request on the wire.
+    /// Returns the size of the request on the wire.
     int sizeBytes() {
         return sizeBytes;
     }
@@ -166,12 +172,12 @@ final class InFlightRequest implements KafkaCall {
 
     ResponseQueue.Slot slot() {
         if (slot == null) {
-            throw new IllegalStateException("not begun");
+            throw new IllegalStateException("the request has not been started");
         }
         return slot;
     }
 
-    /// Begins to work on it. On the event loop.
+    /// Parses the body and runs the handler. Event loop only.
     void start(ResponseQueue.Slot responseSlot) {
         slot = responseSlot;
         host.context().metrics().kafkaRequests(registration.api().name(), 1);
@@ -185,8 +191,8 @@ final class InFlightRequest implements KafkaCall {
         try {
             work = registration.read(bytes, this);
         } catch (RuntimeException e) {
-            // Anybody can send it: no matter for the node's log.
-            disconnect("a request that cannot be read: " + e);
+            // Any client can send a malformed request, so this is logged only at debug level.
+            disconnect("cannot parse the request: " + e);
             return;
         }
         if (!memory.tryAddObjects(bytes.objectBytes())) {
@@ -208,8 +214,10 @@ final class InFlightRequest implements KafkaCall {
                     .addKeyValue("request", registration.api())
                     .addKeyValue("version", header.requestApiVersion())
                     .setCause(e)
-                    .log("A request of a Kafka client cannot be handled; its connection is closed");
-            disconnect(INTERNAL_ERROR_CAUSE, "a request that cannot be handled");
+                    .log(
+                            "Closing the connection of a Kafka client because its request handler"
+                                    + " failed");
+            disconnect(INTERNAL_ERROR_CAUSE, "the request handler failed");
         }
     }
 
@@ -260,10 +268,11 @@ final class InFlightRequest implements KafkaCall {
                                         header.correlationId(),
                                         response);
                     } catch (RuntimeException | Error e) {
-                        LOG.error("an answer to {} cannot be written", api, e);
+                        LOG.error("Failed to serialize the response to a Kafka {} request", api, e);
                         responseMemory.close();
                         onSent.run();
-                        host.disconnect(INTERNAL_ERROR_CAUSE, "an answer that cannot be written");
+                        host.disconnect(
+                                INTERNAL_ERROR_CAUSE, "the response could not be serialized");
                         host.onResponse(this, EncodedResponse.NONE);
                         return;
                     }
@@ -331,7 +340,8 @@ final class InFlightRequest implements KafkaCall {
             try {
                 host.orderedExecutor().run(() -> runGuarded(work));
             } catch (RejectedExecutionException full) {
-                // As many as may wait do: this one's thread does it then, and the client waits.
+                // The worker queue is full. Running the work on this thread applies backpressure to
+                // the client.
                 work.run();
             }
         }
@@ -350,7 +360,7 @@ final class InFlightRequest implements KafkaCall {
                             });
         } catch (RejectedExecutionException full) {
             queued.releaseAll();
-            disconnect("too many requests wait");
+            disconnect("the queue of admin requests is full");
         }
     }
 
@@ -358,8 +368,8 @@ final class InFlightRequest implements KafkaCall {
         try {
             work.run();
         } catch (RuntimeException | Error e) {
-            LOG.error("a request of a Kafka client failed: {}", registration.api(), e);
-            disconnect(INTERNAL_ERROR_CAUSE, "a request that failed");
+            LOG.error("Failed to handle a Kafka {} request", registration.api(), e);
+            disconnect(INTERNAL_ERROR_CAUSE, "the request handler failed");
         }
     }
 
@@ -391,8 +401,8 @@ final class InFlightRequest implements KafkaCall {
         return host.connectionAttribute(type, factory);
     }
 
-    /// The connection ends once it is answered: what only waits for more is answered now. On the
-    /// event loop.
+    /// Tells the handler that the connection is closing, so that a long-polling request responds
+    /// now. Event loop only.
     void notifyStopping() {
         isStopping = true;
         List.copyOf(onStopping).forEach(Runnable::run);
@@ -412,7 +422,7 @@ final class InFlightRequest implements KafkaCall {
                 action);
     }
 
-    /// The connection is gone. On the event loop.
+    /// Tells the handler that the connection is closed. Event loop only.
     void notifyDisconnected() {
         responseMemory.close();
         if (!isPipelined()) {
@@ -423,7 +433,7 @@ final class InFlightRequest implements KafkaCall {
         notifyStopping();
     }
 
-    /// @param fallback run here if the event loop has ended
+    /// Runs `task` on the event loop, or `fallback` on this thread if the loop has shut down.
     private void execute(Runnable task, Runnable fallback) {
         try {
             host.execute(task);

@@ -10,20 +10,23 @@ import io.netty.channel.ChannelHandler;
 
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 
-/// Serves Kafka's clients at the port that gRPC has.
+/// Serves the Kafka protocol on the same port as gRPC. It recognizes a Kafka connection by its
+/// first four bytes and creates the Netty handler for it.
 ///
-/// **Threading:** any thread.
+/// Thread-safe.
 public final class KafkaAdapter implements ProtocolDetector.AlternateProtocol {
 
-    /// A request's length never reaches this, and whatever else speaks first is far above: "PRI "
-    /// of HTTP/2, "GET " of its ancestor, and TLS.
+    /// Kafka's length prefix is always below this. The first bytes of other protocols are above it:
+    /// "PRI " for HTTP/2, "GET " for HTTP/1, and the TLS record header.
     private static final int REQUEST_LENGTH_LIMIT = 1 << 28;
 
     private final KafkaListenerContext context;
     private final KafkaHandlerRegistry handlers;
     private final OpenStreamRegistry streams;
 
-    /// @param handlers of all requests but `ApiVersionsHandler`
+    /// Creates an adapter.
+    ///
+    /// @param handlers the handlers of all APIs except ApiVersions, which is added here
     public KafkaAdapter(
             KafkaListenerContext context,
             KafkaHandlerRegistry handlers,

@@ -3,16 +3,16 @@ package dev.weir.broker.kafka;
 
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/// Answers one kind of request.
+/// Handles the requests of one Kafka API.
 ///
-/// **Threading:** called by the connection's event loop, which must not be held up; may answer from
-/// any thread.
+/// Called on the connection's event loop, so it must not block. It may respond from any thread.
 ///
-/// @param <Q> the request's class
+/// @param <Q> the request type
 @FunctionalInterface
 public interface KafkaApiHandler<Q extends ApiMessage> {
 
-    /// Answers a request, now or later, once. What it throws ends the connection, so whatever has
-    /// an error code of its own is answered with that.
+    /// Handles a request and responds exactly once, now or later. An exception closes the
+    /// connection, so any failure that has a Kafka error code must be returned in the response
+    /// instead.
     void handle(Q request, KafkaCall call);
 }

@@ -11,84 +11,88 @@ import org.apache.kafka.common.protocol.Message;
 
 import java.util.function.Supplier;
 
-/// One request on its way, as its handler sees it.
+/// A Kafka request in progress, as passed to its handler. Provides the caller's identity and the
+/// methods to respond, reserve memory and schedule work.
 ///
-/// **Threading:** any thread.
+/// Thread-safe unless noted otherwise.
 public interface KafkaCall {
 
-    /// Who asks. There is no deadline but those that requests name.
+    /// Returns the caller. It has no deadline; handlers apply the timeouts in their requests.
     RequestContext caller();
 
-    /// How the client names itself; empty if it does not.
+    /// Returns the client id, or an empty string if there is none.
     String clientId();
 
-    /// Version of the request, which its answer has too.
+    /// Returns the API version of the request and its response.
     short version();
 
-    /// Answers. The first answer counts; answers leave in the order of their requests.
+    /// Sends the response, after those of earlier requests. Only the first call has an effect.
     default void respond(ApiMessage response) {
         respond(response, () -> {});
     }
 
-    /// Answers with bytes that are lent.
+    /// Sends a response that refers to borrowed buffers.
     ///
-    /// @param onSent run once the answer has left, or never will
+    /// @param onSent run once the response has been sent or dropped
     void respond(ApiMessage response, Runnable onSent);
 
-    /// The request wants no answer.
+    /// Completes a request that gets no response, such as a Produce with `acks=0`.
     void completeWithoutResponse();
 
-    /// There is no way to answer: the connection ends, after the answers that are owed.
+    /// Closes the connection without responding to this request. Responses to earlier requests are
+    /// still sent.
     void disconnect(String reason);
 
     /// Returns the memory of the request's bytes to the budget before the response is ready. The
     /// handler must have dropped every reference to them, including the parsed request.
     void releaseRequestMemory();
 
-    /// Counts a part of the response while it is being built. A handler must do so if the response
-    /// can be much larger than the request.
+    /// Reserves memory for a part of the response while it is being built. A handler must do so if
+    /// the response can be much larger than the request.
     ///
     /// @param serializedBytes the size of the part; 0 only checks whether an earlier part was
-    ///   refused
-    /// @return false if the response does not fit into memory or the client has gone. The
-    ///   connection is closed then, and the handler must drop the part and stop
+    ///   rejected
+    /// @return false if the response does not fit into memory or the client has disconnected. The
+    ///   connection is then closed, and the handler must drop the part and stop
     boolean tryReserve(long serializedBytes);
 
     /// Like [#tryReserve(long)], for an element of a list in the response.
     default boolean tryReserve(Message part) {
-        // Not the request's version: handlers convert to old versions last.
+        // Not the request's version, because handlers convert to old versions last.
         return tryReserve(SerializedSize.of(part, part.highestSupportedVersion()));
     }
 
-    /// The memory limit for records in responses.
+    /// Returns the memory limit for records in responses.
     FetchMemory fetchMemory();
 
-    /// Creates a lease for records that wait for this client. Revoking it closes the connection.
+    /// Creates a lease for records that are waiting to be sent to this client. Revoking it closes
+    /// the connection.
     FetchMemory.Lease leaseFetchMemory();
 
-    /// Runs a part of the work in the order of the requests.
+    /// Runs `work` in request order with the connection's other ordered work.
     ///
-    /// @param isHeavy whether it takes too long for an event loop. Then it is a worker's, and what
-    ///   comes behind it waits
+    /// @param isHeavy whether it is too slow for an event loop. If so, it runs on a worker and
+    ///   later work waits for it
     void runInOrder(boolean isHeavy, Runnable work);
 
-    /// Runs work that may wait on a thread for it, in no order.
+    /// Runs work that may block on the admin pool, in no particular order.
     void runBlocking(Runnable work);
 
-    /// Run when the connection ends before the request is answered. At once if it has.
+    /// Registers an action to run if the connection closes before the response. Runs it immediately
+    /// if it is already closed.
     void onDisconnected(Runnable action);
 
-    /// Runs a task on the connection's event loop: now, if this is it.
+    /// Runs a task on the connection's event loop, immediately if called from it.
     void runOnEventLoop(Runnable task);
 
-    /// The connection's event loop.
+    /// Returns the connection's event loop.
     EventLoop eventLoop();
 
-    /// What a handler keeps for the connection. Made when it is first asked for, closed with the
-    /// connection. On the event loop only.
+    /// Returns per-connection handler state, which is created on first use and closed with the
+    /// connection. Event loop only.
     <T extends AutoCloseable> T connectionAttribute(Class<T> type, Supplier<T> factory);
 
-    /// Run when the connection is to end, or has, before the request is answered: a request that
-    /// waits for something to happen is answered without it. At once if that is so already.
+    /// Registers an action to run if the connection starts to close before the response, so that a
+    /// long-polling request can respond early. Runs it immediately if it is already closing.
     void onStopping(Runnable action);
 }

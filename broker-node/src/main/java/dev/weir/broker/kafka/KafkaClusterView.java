@@ -14,12 +14,14 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
 
-/// This node and its cluster, as Kafka's clients are told of them.
+/// Presents the cluster's brokers and partitions as they are advertised to Kafka clients. Normally
+/// each unfenced node is one broker. In gateway mode, the whole cluster appears as a single broker
+/// at one address.
 ///
-/// **Threading:** any thread.
+/// Thread-safe.
 public final class KafkaClusterView {
 
-    /// The one broker that clients see behind a gateway. Nodes have ids from 1 on.
+    /// The id of the single broker in gateway mode. Real node ids start at 1.
     private static final int GATEWAY_ID = 0;
 
     private final int nodeId;
@@ -27,12 +29,12 @@ public final class KafkaClusterView {
     private final Supplier<ClusterImage> image;
     private final @Nullable Endpoint gateway;
 
-    /// A broker as clients see it.
+    /// An advertised broker.
     public record Broker(int id, Endpoint endpoint, Optional<String> rack) {}
 
-    /// A partition as clients see it.
+    /// The advertised state of a partition.
     ///
-    /// @param leader -1 if it has none that clients can reach
+    /// @param leader -1 if there is no unfenced leader
     public record Partition(
             Errors error,
             int leader,
@@ -41,14 +43,16 @@ public final class KafkaClusterView {
             List<Integer> isr,
             List<Integer> offline) {}
 
-    /// @param image the node's newest image
-    /// @param gateway the one address by which clients reach all nodes; `null`: they reach each
-    ///   node at its own
+    /// Creates a view.
+    ///
+    /// @param image supplies the latest metadata image
+    /// @param gateway the single address through which clients reach all nodes; null if they
+    ///   connect to each node directly
     public KafkaClusterView(
             int nodeId, UUID clusterId, Supplier<ClusterImage> image, @Nullable Endpoint gateway) {
         this.nodeId = nodeId;
         this.gateway = gateway;
-        // As Kafka prints ids: 22 characters.
+        // Kafka's text form of an id: 22 Base64 characters.
         this.clusterId = KafkaUuids.toKafka(clusterId).toString();
         this.image = image;
     }
@@ -61,22 +65,22 @@ public final class KafkaClusterView {
         return clusterId;
     }
 
-    /// Whether clients see one broker, whatever leads where.
+    /// Returns whether the cluster is advertised as a single broker.
     public boolean isGateway() {
         return gateway != null;
     }
 
-    /// The id under which clients see a node.
+    /// Returns the broker id that is advertised for a node.
     public int advertisedId(int node) {
         return gateway == null ? node : GATEWAY_ID;
     }
 
-    /// The same for several, each once.
+    /// Returns the distinct advertised ids of the nodes.
     public List<Integer> advertisedId(List<Integer> nodes) {
         return gateway == null ? nodes : nodes.stream().map(this::advertisedId).distinct().toList();
     }
 
-    /// Whom clients may connect to, by id.
+    /// Returns the advertised brokers, ordered by id.
     public List<Broker> brokers() {
         if (gateway != null) {
             return List.of(new Broker(GATEWAY_ID, gateway, Optional.empty()));
@@ -91,7 +95,7 @@ public final class KafkaClusterView {
         return image.get();
     }
 
-    /// The nodes that serve, by id.
+    /// Returns the unfenced brokers, ordered by id.
     public List<BrokerState> liveBrokers() {
         return image().brokers().all().stream().filter(broker -> !broker.isFenced()).toList();
     }
@@ -101,7 +105,8 @@ public final class KafkaClusterView {
     }
 
     public Partition partition(PartitionState state) {
-        // A leader that the answer does not list would send clients in circles.
+        // A leader that is missing from the broker list would make clients refresh their metadata
+        // in a loop.
         var leader = state.leader().stream().filter(this::isLive).findFirst();
         return new Partition(
                 leader.isPresent() ? Errors.NONE : Errors.LEADER_NOT_AVAILABLE,
@@ -109,7 +114,7 @@ public final class KafkaClusterView {
                 state.leaderEpoch(),
                 advertisedId(state.replicas()),
                 advertisedId(state.isr()),
-                // Behind a gateway there is always one that answers.
+                // In gateway mode, the single broker is never offline.
                 isGateway()
                         ? List.of()
                         : state.replicas().stream().filter(replica -> !isLive(replica)).toList());

@@ -29,16 +29,17 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/// One client's connection: bytes become requests, which begin in the order in which they came.
+/// The Netty handler for one Kafka client connection. It reads requests, starts them in arrival
+/// order, and sends the responses in the same order.
 ///
-/// Requests that append begin at once, many at a time, so that their acknowledgements share
-/// flushes. Any other waits until all before it are answered, and holds up what comes behind it.
+/// Produce requests are pipelined, so that their acknowledgements can share flushes. Any other
+/// request waits until all earlier ones have completed, and blocks later ones.
 ///
-/// **Bound:** a connection is not read further while it waits for memory, for an answer that must
-/// come first, for [#MAX_IN_FLIGHT_REQUESTS] answers or those to [#MAX_IN_FLIGHT_BYTES] of
-/// requests, or for its client to read.
+/// Reading pauses while the next request waits for memory or for an earlier response, at
+/// [#MAX_IN_FLIGHT_REQUESTS] or [#MAX_IN_FLIGHT_BYTES], and while the client does not read its
+/// responses.
 ///
-/// **Threading:** its event loop.
+/// Not thread-safe: its state is confined to the connection's event loop.
 final class KafkaConnection extends ChannelDuplexHandler
         implements OpenStreamRegistry.Stream, InFlightRequest.Host {
 
@@ -52,7 +53,6 @@ final class KafkaConnection extends ChannelDuplexHandler
 
     private static final int MAX_FLUSHES = 256;
 
-    /// How often a connection is looked at that may have been given up.
     private static final long TIMEOUT_CHECK_INTERVAL_MS = 10_000;
 
     private final KafkaListenerContext context;
@@ -65,7 +65,7 @@ final class KafkaConnection extends ChannelDuplexHandler
 
     private final ConnectionAttributes attributes = new ConnectionAttributes();
 
-    /// What was read and not looked at yet.
+    /// Received bytes that have not been processed yet.
     private final ArrayDeque<ByteBuf> inbound = new ArrayDeque<>();
 
     private final RequestFrameReader frames;
@@ -167,8 +167,8 @@ final class KafkaConnection extends ChannelDuplexHandler
         processInbound();
     }
 
-    /// Looks at what has come, as far as that may be begun. What is answered at once comes back
-    /// here from inside.
+    /// Processes received bytes until reading must pause. A request that completes immediately
+    /// calls this reentrantly, which has no effect.
     private void processInbound() {
         if (isProcessing) {
             return;
@@ -216,13 +216,14 @@ final class KafkaConnection extends ChannelDuplexHandler
             next = InFlightRequest.read(frame, handlers, this);
         } catch (RuntimeException e) {
             frame.memory().releaseAll();
-            disconnect("request", "a request that cannot be read: " + e);
+            disconnect("request", "cannot parse the request: " + e);
         }
     }
 
     private void startNext() {
         var call = next;
-        // One answer at most waits for a client that does not read.
+        // Start nothing while the client is not reading, so that at most one response is buffered
+        // for it.
         if (call == null || !handlerContext().channel().isWritable()) {
             return;
         }
@@ -237,7 +238,7 @@ final class KafkaConnection extends ChannelDuplexHandler
         }
     }
 
-    /// Ends the connection after the answers that are owed.
+    /// Closes the connection after the pending responses.
     @Override
     public void disconnect(String cause, String reason) {
         if (!isStopping) {
@@ -273,15 +274,16 @@ final class KafkaConnection extends ChannelDuplexHandler
 
     private void closeIfDrained() {
         if (isStopping && responses.size() == 0) {
-            // Behind what was written.
+            // The empty write makes the close wait for earlier writes.
             handlerContext()
                     .writeAndFlush(Unpooled.EMPTY_BUFFER)
                     .addListener(ChannelFutureListener.CLOSE);
         }
     }
 
-    /// gRPC thinks that the connection is its own, and that it never began: what it has to say to
-    /// it is dropped, until the node stops.
+    /// Passes on only this handler's own bytes. gRPC's server still regards the connection as its
+    /// own, with an unfinished handshake, so its commands are dropped. One that arrives during
+    /// shutdown closes the connection.
     @Override
     public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
         if (message instanceof ByteBuf) {
@@ -294,7 +296,7 @@ final class KafkaConnection extends ChannelDuplexHandler
         }
     }
 
-    /// gRPC's server stops: what is owed is answered first.
+    /// Defers a close by gRPC's server until the pending responses have been sent.
     @Override
     public void close(ChannelHandlerContext ctx, ChannelPromise promise) {
         if (responses.size() == 0 || isStopping) {
@@ -308,7 +310,7 @@ final class KafkaConnection extends ChannelDuplexHandler
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         if (!(cause instanceof IOException)) {
-            LOG.error("a connection of a Kafka client failed", cause);
+            LOG.error("Closing the connection of a Kafka client after an unexpected error", cause);
         }
         var _ = ctx.close();
     }
@@ -328,7 +330,9 @@ final class KafkaConnection extends ChannelDuplexHandler
         }
         var partial = isReadPaused ? null : frames.partialFrame();
         if (timeouts.isExpired(ctx.channel(), partial, responses.size(), StreamTimer.nowMs())) {
-            LOG.debug("closing the connection of {}: it is silent", caller.address());
+            LOG.debug(
+                    "Closing the connection of Kafka client {} because it is idle or stalled",
+                    caller.address());
             context.metrics().kafkaClosed("idle");
             var _ = ctx.close();
         } else {

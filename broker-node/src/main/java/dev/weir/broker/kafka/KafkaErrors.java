@@ -6,13 +6,15 @@ import dev.weir.broker.error.ErrorReason;
 
 import org.apache.kafka.common.protocol.Errors;
 
-/// Each refusal in Kafka's codes. Clients decide by the code alone whether they try again, so a
-/// handler replaces one that its request does not know.
+/// Maps Weir's error reasons to Kafka error codes.
+///
+/// Clients decide whether to retry by the code alone, so a handler must replace any code that
+/// clients do not expect for its API.
 public final class KafkaErrors {
 
     private KafkaErrors() {}
 
-    /// The code for a refusal.
+    /// Returns the Kafka error for `reason`.
     public static Errors of(ErrorReason reason) {
         return switch (reason) {
             case INVALID_REQUEST, UNKNOWN_VOTER, VOTER_EXISTS, QUORUM_AT_RISK, VOTER_NOT_READY ->
@@ -64,7 +66,7 @@ public final class KafkaErrors {
             case ACL_DENIED -> Errors.TOPIC_AUTHORIZATION_FAILED;
             case NODE_NOT_READY, NODE_STOPPING, IDLE_STREAM -> Errors.BROKER_NOT_AVAILABLE;
             case UNSUPPORTED -> Errors.UNSUPPORTED_VERSION;
-            // Of calls that this protocol does not have, and defects.
+            // Internal errors, and errors that only gRPC calls can cause.
             case CREDIT_OVERRUN,
                     SUBSCRIPTION_LIMIT,
                     WATCH_LIMIT,

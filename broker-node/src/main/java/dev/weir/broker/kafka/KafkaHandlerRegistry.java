@@ -13,48 +13,51 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
-/// Which request is answered by whom. Filled before the first connection, then only read.
+/// Maps Kafka API keys to their handlers. It is filled before the first connection is accepted and
+/// only read afterwards.
 public final class KafkaHandlerRegistry {
 
     private final Map<Short, Registration<?>> byKey = new HashMap<>();
 
-    /// A kind of request with its handler.
+    /// An API and its handler.
     ///
-    /// @param isPipelined whether the next request is begun before this one is answered
+    /// @param isPipelined whether a request may start before earlier pipelined requests have
+    ///   completed
     record Registration<Q extends ApiMessage>(
             KafkaApi api, Supplier<Q> newRequest, KafkaApiHandler<Q> handler, boolean isPipelined) {
 
-        /// Reads a request.
+        /// Parses the body of a request.
         ///
-        /// @return hands it over
-        /// @throws RuntimeException if the bytes are no such request
+        /// @return an action that passes the request to the handler
+        /// @throws RuntimeException if the body is malformed
         Runnable read(Readable bytes, KafkaCall call) {
             var request = newRequest.get();
             request.read(bytes, call.version());
             return () -> handler.handle(request, call);
         }
 
-        @SuppressWarnings("unchecked") // Of the class that belongs to the key.
+        @SuppressWarnings(
+                "unchecked") // The caller passes the request class that belongs to this API.
         void handle(ApiMessage request, KafkaCall call) {
             handler.handle((Q) request, call);
         }
     }
 
-    /// Serves a kind of request.
+    /// Registers the handler of an API whose requests run one at a time per connection.
     ///
-    /// @param newRequest makes an empty one
+    /// @param newRequest creates an empty request to parse into
     public <Q extends ApiMessage> KafkaHandlerRegistry register(
             KafkaApi api, Supplier<Q> newRequest, KafkaApiHandler<Q> handler) {
         return add(new Registration<>(api, newRequest, handler, false));
     }
 
-    /// Serves a kind of request of which many may be open at a time.
+    /// Registers the handler of an API of which several requests may be in flight per connection.
     public <Q extends ApiMessage> KafkaHandlerRegistry registerPipelined(
             KafkaApi api, Supplier<Q> newRequest, KafkaApiHandler<Q> handler) {
         return add(new Registration<>(api, newRequest, handler, true));
     }
 
-    /// The same requests, with others for some of them.
+    /// Returns a copy of this registry with the handlers of `overrides` added or substituted.
     public KafkaHandlerRegistry withOverrides(KafkaHandlerRegistry overrides) {
         var all = new KafkaHandlerRegistry();
         all.byKey.putAll(byKey);
@@ -62,18 +65,20 @@ public final class KafkaHandlerRegistry {
         return all;
     }
 
-    /// Has a request answered that was not read from a connection.
+    /// Passes an already parsed request to its handler.
     ///
-    /// @throws IllegalArgumentException if nobody answers these
+    /// @throws IllegalArgumentException if no handler is registered for `api`
     public void handle(KafkaApi api, ApiMessage request, KafkaCall call) {
         find(api.key())
-                .orElseThrow(() -> new IllegalArgumentException(api + " is not served"))
+                .orElseThrow(
+                        () -> new IllegalArgumentException("no handler is registered for " + api))
                 .handle(request, call);
     }
 
     private KafkaHandlerRegistry add(Registration<?> registration) {
         if (byKey.putIfAbsent(registration.api().key(), registration) != null) {
-            throw new IllegalStateException(registration.api() + " is served twice");
+            throw new IllegalStateException(
+                    "a handler is already registered for " + registration.api());
         }
         return this;
     }
@@ -82,7 +87,7 @@ public final class KafkaHandlerRegistry {
         return Optional.ofNullable(byKey.get(key));
     }
 
-    /// All that is served, by number.
+    /// Returns the registered APIs, ordered by key.
     Collection<KafkaApi> apis() {
         var sorted = new TreeMap<Short, KafkaApi>();
         byKey.forEach((key, registration) -> sorted.put(key, registration.api()));

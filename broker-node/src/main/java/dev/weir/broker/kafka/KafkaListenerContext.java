@@ -9,16 +9,15 @@ import dev.weir.kafka.KafkaApi;
 
 import java.util.concurrent.Executor;
 
-/// What all connections share.
+/// The dependencies and limits shared by all Kafka connections of one listener.
 ///
-/// @param state whether the node takes requests
-/// @param memory the budgets of the listener
-/// @param workers for what takes long; bounded
-/// @param admin for what waits; bounded
-/// @param metrics counts connections
-/// @param maxConnections connections, those of other protocols too
-/// @param maxFrameBytes largest request, in bytes
-/// @param isInternal whether other nodes connect, for their clients
+/// @param state determines whether connections are accepted
+/// @param memory the listener's memory budgets
+/// @param workers a bounded pool for CPU-intensive work
+/// @param admin a bounded pool for work that may block
+/// @param maxConnections the connection limit, shared with the listener's other protocols
+/// @param maxFrameBytes the maximum number of bytes buffered for one request
+/// @param isInternal whether the peers are other nodes that forward their clients' requests
 public record KafkaListenerContext(
         NodeReadiness state,
         ListenerMemory memory,
@@ -34,9 +33,7 @@ public record KafkaListenerContext(
         return apiKey == KafkaApi.PRODUCE.key() ? memory.produce() : memory.requests();
     }
 
-    /// Counts a connection that opened or closed.
-    ///
-    /// @return how many are open now
+    /// Adds `delta` to the listener's connection count and returns the new count.
     int addConnections(int delta) {
         return isInternal ? metrics.nodeConnections(delta) : metrics.connections(delta);
     }

@@ -5,7 +5,7 @@ import org.apache.kafka.common.Uuid;
 
 import java.util.UUID;
 
-/// Ids in the classes of both sides. Stateless.
+/// Converts between `java.util.UUID` and Kafka's [Uuid].
 public final class KafkaUuids {
 
     private KafkaUuids() {}

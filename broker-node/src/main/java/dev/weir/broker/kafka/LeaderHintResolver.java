@@ -8,17 +8,18 @@ import dev.weir.replica.storage.PartitionRegistry;
 
 import java.util.Optional;
 
-/// Whom a client is sent to that came to the wrong node.
+/// Looks up the current leader of a partition for Produce and Fetch error responses, so that a
+/// client can retry there without a metadata request (KIP-951).
 ///
-/// @param node the cluster as this node knows it
-/// @param partitions the node's replicas
+/// @param node the advertised view of the cluster
+/// @param partitions the replicas on this node
 public record LeaderHintResolver(KafkaClusterView node, PartitionRegistry partitions) {
 
-    /// Who leads a partition, and where clients reach it.
+    /// A partition's leader and its client address.
     public record Leader(int nodeId, int epoch, Endpoint endpoint, Optional<String> rack) {}
 
-    /// The leader by the newest image; the caller's may be older. Empty too where clients see one
-    /// broker only.
+    /// Returns the leader in the latest metadata image, which may be newer than `topic`. Empty if
+    /// there is none, and always in gateway mode.
     public Optional<Leader> find(TopicImage topic, int partition) {
         if (node.isGateway()) {
             return Optional.empty();
@@ -43,7 +44,7 @@ public record LeaderHintResolver(KafkaClusterView node, PartitionRegistry partit
                                                                 broker.registration().rack())));
     }
 
-    /// Where a replica of this node begins; -1 if it has none.
+    /// Returns the log start offset of the local replica, or -1 if this node has none.
     public long logStartOffset(TopicImage topic, int partition) {
 
         return partitions

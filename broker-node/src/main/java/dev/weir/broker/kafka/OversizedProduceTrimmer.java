@@ -15,20 +15,21 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 
-/// Shortens a Produce request that is larger than a node will hold, while it arrives. Batches are
-/// kept in order while they fit; the others are replaced by null and skipped. The client then gets
-/// an error for each of those partitions instead of a closed connection.
+/// Drops batches from a Kafka Produce request that exceeds the node's buffer limit, while the
+/// request is being received. Batches are kept in order while they fit; the others are replaced by
+/// null and skipped. The client then gets an error for each of those partitions instead of a closed
+/// connection.
 ///
-/// Kafka's generated classes need the whole request, so this class walks the structure itself
+/// Kafka's generated classes need the whole request, so this class parses the structure itself
 /// (Produce versions 3 to 11; KIP-482 for the compact encoding).
 ///
-/// **Threading:** not thread-safe.
+/// Not thread-safe.
 final class OversizedProduceTrimmer {
 
     /// The largest request that is read at all: the default of Kafka's `socket.request.max.bytes`.
     static final int MAX_REQUEST_BYTES = 100 << 20;
 
-    /// The part of the capacity that is not given to batches, but to the fields after them.
+    /// The part of the capacity that is reserved for the fields after the last kept batch.
     private static final int STRUCTURE_BYTES = 512 << 10;
 
     private static final int MAX_SKIPPED = 10_000;
@@ -63,7 +64,7 @@ final class OversizedProduceTrimmer {
 
     private int skipBytes;
 
-    /// @param capacityBytes the size of the array that receives the request
+    /// Creates a trimmer for a request that is received into an array of `capacityBytes`.
     OversizedProduceTrimmer(int capacityBytes) {
         this.maxBatchBytes = capacityBytes - STRUCTURE_BYTES;
     }
@@ -93,7 +94,7 @@ final class OversizedProduceTrimmer {
         return size;
     }
 
-    /// Reads one element. Changes no state that matters unless all of it has arrived.
+    /// Reads one element. If it is incomplete, the call can safely be repeated later.
     private void read(ByteBuffer in) {
         switch (next) {
             case HEADER -> {
@@ -177,7 +178,11 @@ final class OversizedProduceTrimmer {
     private void skipTags(ByteBuffer in) {
         int tags = isCompact ? ByteUtils.readUnsignedVarint(in) : 0;
         if (tags > MAX_TAGS) {
-            throw new IllegalArgumentException("an element has " + tags + " tagged fields");
+            throw new IllegalArgumentException(
+                    "an element of the request has "
+                            + tags
+                            + " tagged fields; the limit is "
+                            + MAX_TAGS);
         }
         for (int i = 0; i < tags; i++) {
             ByteUtils.readUnsignedVarint(in);
@@ -185,7 +190,7 @@ final class OversizedProduceTrimmer {
         }
     }
 
-    /// @param bytes negative for a null value
+    /// Skips a value of `bytes` bytes. A negative length denotes null.
     private static void skip(ByteBuffer in, int bytes) {
         if (bytes > in.remaining()) {
             throw new BufferUnderflowException();

@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/// Collects the bytes of one request. The array is never reused, because batches in it go to logs
-/// and to other nodes without a copy.
+/// Accumulates the bytes of one Kafka request as they arrive. The array is never reused, because
+/// its batches are passed to logs and to other nodes without a copy.
 ///
-/// **Threading:** the connection's event loop.
+/// Not thread-safe: used only on the connection's event loop.
 final class RequestFrame {
 
     /// The whole array is allocated only after this many bytes have arrived.
@@ -27,7 +27,9 @@ final class RequestFrame {
     private long waitStartMs;
     private int bytesAtWaitStart;
 
-    /// @param apiKey the first two bytes of the request, which have been read already
+    /// Creates a frame.
+    ///
+    /// @param apiKey the first two bytes of the request, which have already been read
     /// @param sizeBytes the length that the client announced
     /// @param capacityBytes the number of bytes to keep; below `sizeBytes` only for Produce
     /// @param memory holds `capacityBytes`
@@ -52,23 +54,23 @@ final class RequestFrame {
         return memory;
     }
 
-    /// The record of skipped batches; `null` if the request fit.
+    /// Returns the trimmer that tracks skipped batches, or null if the request fits.
     @Nullable OversizedProduceTrimmer oversized() {
         return oversized;
     }
 
-    /// Its bytes are awaited from now on; before, nobody took them.
+    /// Restarts the measurement of the arrival rate, after a period in which reading was paused.
     void startWaiting(long nowMs) {
         waitStartMs = nowMs;
         bytesAtWaitStart = receivedBytes;
     }
 
-    /// Since when its bytes are awaited.
+    /// Returns when the measurement of the arrival rate started, in monotonic milliseconds.
     long waitStartMs() {
         return waitStartMs;
     }
 
-    /// Bytes that came since then.
+    /// Returns the number of bytes received since [#waitStartMs].
     int bytesSinceWaitStart() {
         return receivedBytes - bytesAtWaitStart;
     }
@@ -79,7 +81,11 @@ final class RequestFrame {
     void append(ByteBuf source) {
         if (storedBytes == capacityBytes) {
             throw new IllegalArgumentException(
-                    "a request of " + sizeBytes + " bytes does not fit into " + capacityBytes);
+                    "a request of "
+                            + sizeBytes
+                            + " bytes does not fit into the buffer of "
+                            + capacityBytes
+                            + " bytes");
         }
         if (storedBytes == bytes.length) {
             bytes = Arrays.copyOf(bytes, capacityBytes);
@@ -98,7 +104,7 @@ final class RequestFrame {
         return receivedBytes == sizeBytes;
     }
 
-    /// The request without its length, writable.
+    /// Returns a writable view of the request, without its length prefix.
     ByteBuffer buffer() {
         return ByteBuffer.wrap(bytes, 0, storedBytes);
     }

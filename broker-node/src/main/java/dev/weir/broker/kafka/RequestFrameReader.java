@@ -9,10 +9,10 @@ import io.netty.buffer.ByteBuf;
 
 import org.jspecify.annotations.Nullable;
 
-/// Splits a connection's bytes into requests. It reads the length and the API key, and acquires the
-/// request's memory from the budget for that API before it reads any further.
+/// Splits the byte stream of a Kafka connection into requests. It reads the length and the API key,
+/// and acquires the request's memory from the budget for that API before it reads any further.
 ///
-/// **Threading:** the connection's event loop.
+/// Not thread-safe: used only on the connection's event loop.
 final class RequestFrameReader {
 
     private static final int PREFIX_BYTES = Integer.BYTES + Short.BYTES;
@@ -36,6 +36,8 @@ final class RequestFrameReader {
     private boolean isWaiting;
     private boolean isEnded;
 
+    /// Creates a reader.
+    ///
     /// @param onAdmitted run when a request that had to wait for memory can be read
     RequestFrameReader(
             KafkaListenerContext context, InFlightRequest.Host host, Runnable onAdmitted) {
@@ -44,12 +46,12 @@ final class RequestFrameReader {
         this.onAdmitted = onAdmitted;
     }
 
-    /// Whether the next request is waiting for memory.
+    /// Returns whether the next request is waiting for memory.
     boolean isWaiting() {
         return isWaiting;
     }
 
-    /// A request of which more is to come.
+    /// Returns the partially received request, or null if there is none.
     @Nullable RequestFrame partialFrame() {
         return frame;
     }
@@ -66,7 +68,7 @@ final class RequestFrameReader {
         try {
             current.append(bytes);
         } catch (IllegalArgumentException e) {
-            host.disconnect("request", "a request that cannot be read: " + e);
+            host.disconnect("request", "cannot parse the request: " + e);
             return null;
         }
         if (!current.isComplete()) {
@@ -77,7 +79,8 @@ final class RequestFrameReader {
     }
 
     private void readPrefix(ByteBuf bytes) {
-        // The length is checked by itself: a client with a bad one may send nothing more.
+        // Validate the length before waiting for the API key, because a client that sent a bad
+        // length may send nothing more.
         int end = prefixBytes < Integer.BYTES ? Integer.BYTES : PREFIX_BYTES;
         while (prefixBytes < end && bytes.isReadable()) {
             prefix = prefix << 8 | bytes.readUnsignedByte();
@@ -97,7 +100,7 @@ final class RequestFrameReader {
         if (!isValid) {
             host.disconnect(
                     "request",
-                    "a request has %d bytes, but must have %d to %d"
+                    "invalid request size of %d bytes; it must be between %d and %d"
                             .formatted(sizeBytes, InFlightRequest.MIN_HEADER_BYTES, maxBytes));
         }
         return isValid;
@@ -132,7 +135,7 @@ final class RequestFrameReader {
         onAdmitted.run();
     }
 
-    /// The connection is gone.
+    /// Releases the memory of a partial request and stops waiting for memory.
     void close() {
         isEnded = true;
         if (waiter != null) {

@@ -5,14 +5,14 @@ import dev.weir.broker.limits.MemoryBudget;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/// The share of a budget that one request holds: first its bytes, then also the objects made from
-/// them. A produce request releases its bytes once they are in the log, and its objects once the
-/// replicas have acknowledged them.
+/// Tracks the memory that one Kafka request holds in a budget: first its raw bytes, then also its
+/// parsed objects. A produce request releases its bytes once they are in the log, and its objects
+/// once the replicas have acknowledged the write.
 ///
-/// **Threading:** thread-safe. Releasing twice has no effect.
+/// Thread-safe. Releasing twice has no effect.
 final class RequestMemory {
 
-    /// Parsed requests up to this size, or up to four times their bytes, are never refused.
+    /// Parsed requests up to this size, or up to four times their wire size, are never rejected.
     private static final int ALWAYS_ADMITTED_BYTES = 16 << 10;
 
     private static final int ALWAYS_ADMITTED_FACTOR = 4;
@@ -24,7 +24,7 @@ final class RequestMemory {
     private final AtomicLong frameBytes;
     private final AtomicLong objectBytes = new AtomicLong();
 
-    /// @param frameBytes already acquired from the budget
+    /// Takes ownership of `frameBytes`, which must already have been acquired from `budget`.
     RequestMemory(MemoryBudget budget, long frameBytes) {
         this.budget = budget;
         this.frameBytes = new AtomicLong(frameBytes);

@@ -9,17 +9,18 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/// Builds the list in a response that has one element for each element of the request, within the
-/// memory limit for responses. Stateless.
+/// Runs an asynchronous operation for each element of a Kafka request and collects the results for
+/// the response, within the memory limit for responses.
 public final class ResponseCollector {
 
     private ResponseCollector() {}
 
-    /// Starts the work for each element, and counts each result as soon as it is there.
+    /// Starts the work for each element, and reserves memory for each result as soon as it
+    /// completes.
     ///
     /// @param work returns the result for one element; only a [Message] is counted
-    /// @return the results in the order of the request. Never completes if they do not fit: the
-    ///   connection is closed then, and the remaining elements are not started
+    /// @return the results in request order. Never completes if they do not fit: the connection is
+    ///   then closed, and the remaining elements are not started
     public static <Q, R> CompletableFuture<List<R>> collect(
             KafkaCall call,
             Iterable<? extends Q> elements,

@@ -11,11 +11,12 @@ import org.slf4j.LoggerFactory;
 
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Counts the response to one request in the listener's [ResponseMemory], and closes the connection
-/// if it does not fit: Kafka's protocol has no error code for that. Produce responses are counted
-/// with their requests and Fetch responses by their records, so both are left out.
+/// Charges the response to one Kafka request to the listener's [ResponseMemory]. If it does not
+/// fit, the connection is closed, because Kafka's protocol has no error code for that. Produce and
+/// Fetch responses are exempt: they are accounted for with their requests and their records,
+/// respectively.
 ///
-/// **Threading:** thread-safe.
+/// Thread-safe.
 final class ResponseMemoryTracker {
 
     private static final Logger LOG = LoggerFactory.getLogger(ResponseMemoryTracker.class);
@@ -47,7 +48,7 @@ final class ResponseMemoryTracker {
         try {
             return SerializedSize.of(response, version);
         } catch (RuntimeException _) {
-            // Serializing fails in the same way, and reports it.
+            // Serialization will fail in the same way and report the error.
             return 0;
         }
     }
@@ -64,7 +65,7 @@ final class ResponseMemoryTracker {
 
     /// Reports that the response has been serialized.
     ///
-    /// @return the action to run once it has been sent or dropped; it includes `afterwards`
+    /// @return the action to run once it has been sent or dropped, which also runs `onSent`
     Runnable onSerialized(Runnable onSent) {
         if (lease == null) {
             return onSent;
@@ -91,7 +92,7 @@ final class ResponseMemoryTracker {
         }
     }
 
-    /// Releases the memory. Nothing fits afterwards.
+    /// Releases the memory. Later reservations fail.
     void close() {
         if (lease != null) {
             isClosed.set(true);

@@ -9,19 +9,19 @@ import org.jspecify.annotations.Nullable;
 import java.util.ArrayDeque;
 import java.util.List;
 
-/// The answers that a connection owes, in the order of its requests. One that is ready waits for
-/// those before it: clients close a connection that answers out of order.
+/// Sends the responses of a Kafka connection in request order, as the protocol requires. A response
+/// that completes early waits for those before it.
 ///
-/// **Threading:** the connection's event loop.
+/// Not thread-safe: used only on the connection's event loop.
 final class ResponseQueue {
 
     private final ArrayDeque<Slot> pending = new ArrayDeque<>();
 
-    /// One answer is being written. A connection may find room again between its parts, and have
-    /// the next answer ready: that one has to wait.
+    /// Guards against reentrancy. The channel may become writable between the parts of one response
+    /// and complete the next response, which must then wait.
     private boolean isWriting;
 
-    /// The place of one answer.
+    /// The position of one response in the queue.
     static final class Slot {
 
         private @Nullable List<ByteBuf> parts;
@@ -29,22 +29,22 @@ final class ResponseQueue {
         private boolean isReady;
     }
 
-    /// The next request's place.
+    /// Reserves the slot for the next request's response.
     Slot add() {
         var slot = new Slot();
         pending.add(slot);
         return slot;
     }
 
-    /// How many are owed, with one that is being written.
+    /// Returns the number of pending responses, including one that is being written.
     int size() {
         return pending.size() + (isWriting ? 1 : 0);
     }
 
-    /// An answer is ready: it leaves now, or with those before it.
+    /// Fills a slot and writes all responses that are ready at the head of the queue.
     ///
-    /// @param parts empty: there is none, but the place is kept until those before it are answered
-    /// @param onSent run when it has left, or never will
+    /// @param parts empty if the request gets no response; the slot still waits for earlier ones
+    /// @param onSent run when the response has been sent or dropped
     void complete(ChannelHandlerContext ctx, Slot slot, List<ByteBuf> parts, Runnable onSent) {
         slot.parts = parts;
         slot.onSent = onSent;
@@ -79,7 +79,7 @@ final class ResponseQueue {
         return true;
     }
 
-    /// The connection is gone: nothing leaves any more.
+    /// Drops all pending responses after the connection has closed.
     void discardAll() {
         for (var slot = pending.poll(); slot != null; slot = pending.poll()) {
             if (slot.isReady) {

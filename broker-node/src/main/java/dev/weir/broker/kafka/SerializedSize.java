@@ -5,8 +5,8 @@ import org.apache.kafka.common.protocol.Message;
 import org.apache.kafka.common.protocol.MessageSizeAccumulator;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
 
-/// Measures a message in 64 bits. [Message#size] overflows for a response that repeats a long
-/// string many times.
+/// Computes the serialized size of a Kafka message as a `long`. [Message#size] returns an `int`,
+/// which overflows for a response that repeats a long string many times.
 final class SerializedSize extends MessageSizeAccumulator {
 
     private long totalBytes;

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The door for Kafka's clients: connections, frames, the order of answers, and the table of
-/// requests. The packages below have a handler for each kind of request.
+/// The Kafka protocol adapter. [KafkaAdapter] creates a [KafkaConnection] for each client, which
+/// frames requests, dispatches them through the [KafkaHandlerRegistry], and sends the responses in
+/// order. The handlers for the individual APIs are in the subpackages.
 ///
-/// A handler translates, calls one room, and translates back. The door holds no state but its
-/// connections'. Must not see gRPC or protobuf.
+/// A handler converts a request, calls one service and converts the result. The adapter holds only
+/// per-connection state and must not depend on gRPC or protobuf.
 @NullMarked
 package dev.weir.broker.kafka;
 

@@ -8,25 +8,26 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.OptionalLong;
 
-/// Judges one side's gaps in a compacted topic: a record may be missing if a later one of its key
-/// is there, or if it only says that the key is deleted.
+/// Checks, during migration verification, that the records missing from one cluster's copy of a
+/// compacted partition can be explained by compaction. A record may be missing if it is a tombstone
+/// or if a later record with the same key supersedes it.
 ///
-/// Both sides compact by themselves, each when it gets to it, so neither has all that the other
-/// has. One thread.
+/// The source and the target compact independently, so each may lack records that the other still
+/// has. Not thread-safe.
 final class CompactedKeyTracker {
 
-    /// Keys that are remembered; about 80 bytes each.
+    /// The maximum number of tracked keys. Each takes about 80 bytes.
     private static final int MAX_KEYS = 1_000_000;
 
     private static final long FNV_BASIS = 0xcbf29ce484222325L;
     private static final long FNV_PRIME = 0x100000001b3L;
 
-    /// Offset of the newest record that this side lacks, by the hash of its key.
+    /// The offset of the newest record that this side lacks, by key hash.
     private final Map<Long, Long> missingOffsets = new HashMap<>();
 
     private long unverified;
 
-    /// The other side has a record, and this one does not.
+    /// Notes a record that only the other side has.
     void onMissing(Record record, ByteBuffer key) {
         long hash = hash(key);
         if (record.value() == null) {
@@ -38,15 +39,16 @@ final class CompactedKeyTracker {
         }
     }
 
-    /// This side has a record.
+    /// Notes a record that this side has, which explains any earlier missing record with the same
+    /// key.
     void onPresent(Record record) {
         if (!missingOffsets.isEmpty() && record.key() != null) {
             missingOffsets.remove(hash(record.key()));
         }
     }
 
-    /// The first record that is missing for no reason, of those from an offset on; empty if all is
-    /// well.
+    /// Returns the lowest offset, at or after `startOffset`, of a missing record that compaction
+    /// does not explain. Empty if there is none.
     OptionalLong firstMissing(long startOffset) {
         return missingOffsets.values().stream()
                 .mapToLong(Long::longValue)
@@ -54,7 +56,7 @@ final class CompactedKeyTracker {
                 .min();
     }
 
-    /// Missing records that were too many to be judged.
+    /// Returns the number of missing records that were not checked because [#MAX_KEYS] was reached.
     long unverified() {
         return unverified;
     }

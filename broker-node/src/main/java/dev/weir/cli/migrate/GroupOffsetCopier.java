@@ -12,16 +12,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/// Has consumer groups go on here where they are there. One thread.
+/// Copies committed consumer group offsets from the source Kafka cluster to Weir. Not thread-safe.
 public final class GroupOffsetCopier {
 
     private final WeirClient weir;
     private final SourceGroupReader source;
 
-    /// What came of it.
+    /// The result of copying the offsets.
     ///
-    /// @param groups those that have an offset in the copied topics, here as there
-    /// @param warnings those that were left as they are, with the reason; a line each
+    /// @param groups the number of groups with offsets in the migrated topics that were copied
+    /// @param warnings one line for each group that was skipped entirely or in part, with the
+    ///   reason
     public record Result(int groups, List<String> warnings) {}
 
     GroupOffsetCopier(WeirClient weir, SourceGroupReader source) {
@@ -29,7 +30,10 @@ public final class GroupOffsetCopier {
         this.source = source;
     }
 
-    /// @param endOffsets of the copied partitions, exclusive: no group goes on behind them
+    /// Copies the offsets of all groups. An offset that is already higher in the target is kept.
+    ///
+    /// @param endOffsets the exclusive end offsets of the copied partitions, at which committed
+    ///   offsets are capped
     Result run(Map<TopicPartition, Long> endOffsets) {
         int groups = 0;
         var warnings = new ArrayList<String>();
@@ -40,7 +44,7 @@ public final class GroupOffsetCopier {
                 continue;
             }
             if (group.isEmpty()) {
-                warnings.add("a group without a name: Weir has none");
+                warnings.add("skipped a group with an empty name, which Weir does not support");
                 continue;
             }
             try {
@@ -75,7 +79,7 @@ public final class GroupOffsetCopier {
         }
         if (isAhead) {
             warnings.add(
-                    "group %s has read on here: it stays where it is further than there"
+                    "group %s is ahead of the source in some partitions: its higher offsets in Weir were kept"
                             .formatted(group));
         }
         if (!offsets.isEmpty()) {

@@ -17,16 +17,18 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/// A copy of topics and groups' offsets from a cluster of Kafka, which goes on until it is ended.
+/// Continuously copies topics from a Kafka cluster (the source) to Weir (the target) until it is
+/// stopped. It can then copy consumer group offsets and verify the records.
 ///
-/// All that it knows is in the two clusters: it may be killed at any time and begun again. One
-/// thread.
+/// It keeps no state outside the two clusters, so it can be killed at any time and restarted. Not
+/// thread-safe.
 public final class KafkaMigration implements AutoCloseable {
 
-    /// Partitions are shared among so many copiers.
+    /// The maximum number of copier threads that one call of [#start] distributes its partitions
+    /// over.
     private static final int COPIERS = 6;
 
-    /// Nobody writes to a partition that had nothing new for so long.
+    /// A partition without new records for this long is considered idle.
     private static final long QUIET_NS = TimeUnit.SECONDS.toNanos(2);
 
     private final WeirClient weir;
@@ -38,10 +40,12 @@ public final class KafkaMigration implements AutoCloseable {
     private final List<PartitionCopier> copiers = new ArrayList<>();
     private final List<Thread> threads = new ArrayList<>();
 
-    /// How many partitions of each topic are copied.
+    /// The number of partitions being copied, by topic.
     private final Map<String, Integer> partitionCounts = new HashMap<>();
 
-    /// @param sourceBrokers addresses of brokers
+    /// Creates a migration without starting it.
+    ///
+    /// @param sourceBrokers the bootstrap addresses of the source
     /// @param weir closed by the caller
     public KafkaMigration(
             List<HostPort> sourceBrokers, SourceSecurityConfig security, WeirClient weir) {
@@ -54,16 +58,16 @@ public final class KafkaMigration implements AutoCloseable {
         this.planner = new TopicMigrationPlanner(weir, source);
     }
 
-    /// What would be done; changes nothing.
+    /// Returns the plan for the source topics that match `filter`, without changing anything.
     ///
-    /// @throws MigrationException a topic here is no copy of the one there
+    /// @throws MigrationException if an existing target topic is not a copy of the source topic
     public List<TopicMigrationPlan> plan(Predicate<String> filter) {
         return planner.plan(filter);
     }
 
-    /// Makes what is not there, and begins to copy.
+    /// Creates any missing topics and partitions, and starts copying.
     ///
-    /// @param topics may have more partitions than when they were given before
+    /// @param topics may include topics that were started earlier and now have more partitions
     public void start(List<TopicMigrationPlan> topics) {
         var added = new ArrayList<PartitionCopyProgress>();
         for (var topic : topics) {
@@ -92,9 +96,9 @@ public final class KafkaMigration implements AutoCloseable {
         }
     }
 
-    /// Takes up the topics and partitions that were added there since.
+    /// Starts copying the topics and partitions that have since been added to the source.
     ///
-    /// @return those topics; empty if the source does not answer now
+    /// @return the affected topics, or an empty `Optional` if the source is currently unavailable
     public Optional<List<TopicMigrationPlan>> copyNewTopics(Predicate<String> filter) {
         try {
             var sourceCounts = planner.partitions(filter);
@@ -116,30 +120,31 @@ public final class KafkaMigration implements AutoCloseable {
         }
     }
 
-    /// How many topics are copied.
+    /// Returns the number of topics being copied.
     public int topics() {
         return partitionCounts.size();
     }
 
-    /// Bytes that were copied by this process.
+    /// Returns the number of bytes that this process has copied.
     public long copiedBytes() {
         return partitions.stream().mapToLong(PartitionCopyProgress::copiedBytes).sum();
     }
 
-    /// Records that are left to copy, as far as that is known.
+    /// Returns the number of records left to copy, in the partitions for which it is known.
     public long lag() {
         return partitions.stream().mapToLong(PartitionCopyProgress::lag).sum();
     }
 
-    /// Why a partition does not go on now; empty if all do.
+    /// Describes a partition that is currently blocked, or returns empty if none is.
     public Optional<String> blocker() {
         return partitions.stream()
                 .filter(each -> !each.isDeleted() && each.blocker() != null)
-                .map(each -> each.partition + " waits: " + each.blocker())
+                .map(each -> each.partition + " is waiting: " + each.blocker())
                 .findFirst();
     }
 
-    /// Topics that were deleted there while they were copied, in order. Their copies stay.
+    /// Returns the sorted names of the topics that were deleted from the source during the
+    /// migration. Their copies are kept.
     public List<String> deletedTopics() {
         return partitions.stream()
                 .filter(PartitionCopyProgress::isDeleted)
@@ -149,16 +154,18 @@ public final class KafkaMigration implements AutoCloseable {
                 .toList();
     }
 
-    /// Whether everything is copied, and nobody has written for two seconds.
+    /// Returns whether all records are copied and the source has had no writes for two seconds.
     ///
-    /// @throws MigrationException the copy cannot go on
+    /// @throws MigrationException if a copier has failed
     public boolean isQuiet() {
         throwIfFailed();
         long nowNs = System.nanoTime();
         return partitions.stream().allMatch(each -> each.isQuiet(nowNs, QUIET_NS));
     }
 
-    /// @throws MigrationException the copy cannot go on
+    /// Rethrows the error that ended a copier, if there is one.
+    ///
+    /// @throws MigrationException if the copy cannot continue
     public void throwIfFailed() {
         for (var copier : copiers) {
             var failure = copier.failure();
@@ -168,7 +175,8 @@ public final class KafkaMigration implements AutoCloseable {
         }
     }
 
-    /// Has all groups go on here where they are there, unless they have read on here.
+    /// Copies the committed offsets of all groups, except where a group is already ahead in the
+    /// target.
     public GroupOffsetCopier.Result copyGroups() {
         var ends =
                 partitions.stream()
@@ -177,7 +185,7 @@ public final class KafkaMigration implements AutoCloseable {
         return new GroupOffsetCopier(weir, new SourceGroupReader(source)).run(ends);
     }
 
-    /// Reads everything on both sides, and compares it.
+    /// Reads all copied partitions from both clusters and compares their records.
     ///
     /// @throws MigrationException at the first difference
     public PartitionVerifier.Result verify() {
@@ -194,7 +202,7 @@ public final class KafkaMigration implements AutoCloseable {
         return all;
     }
 
-    /// Ends the copying; returns when nobody writes any more.
+    /// Stops copying and waits for the copier threads to finish.
     public void stop() {
         copiers.forEach(PartitionCopier::stop);
         for (var thread : threads) {

@@ -27,8 +27,8 @@ import javax.crypto.EncryptedPrivateKeyInfo;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 
-/// Keys and certificates where Kafka's clients have them: in a key store (JKS or PKCS12), in a PEM
-/// file, or as PEM text in the settings themselves. Stateless.
+/// Loads TLS keys and certificates from Kafka client properties, which may refer to a key store
+/// (JKS or PKCS12) or a PEM file, or contain PEM text. Stateless.
 final class KeyStoreLoader {
 
     private static final String PEM = "PEM";
@@ -40,8 +40,10 @@ final class KeyStoreLoader {
 
     private KeyStoreLoader() {}
 
+    /// Loads a key store or trust store.
+    ///
     /// @param prefix `ssl.truststore` or `ssl.keystore`
-    /// @return `null` if the settings name none
+    /// @return `null` if the properties do not configure one
     static @Nullable KeyStore read(Properties settings, String prefix)
             throws IOException, GeneralSecurityException {
         var location = settings.getProperty(prefix + ".location");
@@ -65,7 +67,7 @@ final class KeyStoreLoader {
         return KeyStore.getInstance(new File(location), password);
     }
 
-    /// What opens the private key.
+    /// Returns the password of the private key, which defaults to the key store's password.
     static char[] keyPassword(Properties settings) {
         var storePassword = settings.getProperty("ssl.keystore.password", "");
         return settings.getProperty("ssl.key.password", storePassword).toCharArray();
@@ -96,7 +98,7 @@ final class KeyStoreLoader {
         return store;
     }
 
-    /// A file may have the key as well, which the factory does not take.
+    /// Removes any private key from PEM text, because the certificate factory rejects it.
     private static String certificatesOf(String text) {
         return PRIVATE_KEY.matcher(text).replaceAll("");
     }
@@ -106,10 +108,11 @@ final class KeyStoreLoader {
             try {
                 return KeyFactory.getInstance(kind).generatePrivate(new PKCS8EncodedKeySpec(bytes));
             } catch (InvalidKeySpecException e) {
-                // Of another kind.
+                // Try the next algorithm.
             }
         }
-        throw new InvalidKeySpecException("the private key is of no known kind: " + KEY_KINDS);
+        throw new InvalidKeySpecException(
+                "the private key's algorithm is not supported; expected one of " + KEY_KINDS);
     }
 
     private static PrivateKey decrypt(byte[] bytes, char[] password)

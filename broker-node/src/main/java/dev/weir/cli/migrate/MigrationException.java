@@ -3,7 +3,8 @@ package dev.weir.cli.migrate;
 
 import org.jspecify.annotations.Nullable;
 
-/// The cluster that is copied does not answer, or answers with a refusal. The message is one line.
+/// Thrown when a migration step fails, for example because the source cluster is unavailable,
+/// rejects a request or differs from the target. The message is one line.
 public final class MigrationException extends RuntimeException {
 
     private static final long serialVersionUID = 1;
@@ -11,11 +12,11 @@ public final class MigrationException extends RuntimeException {
     private final Kind kind;
 
     private enum Kind {
-        /// It stays so.
+        /// A permanent failure.
         FATAL,
-        /// It may be over soon: a broker stops, a leader moves.
+        /// A transient failure, such as a broker restart or a leader change.
         RETRIABLE,
-        /// There is no such topic. A broker that has just started says so too.
+        /// The topic does not exist. A broker that has just started may report this temporarily.
         TOPIC_MISSING
     }
 
@@ -44,12 +45,12 @@ public final class MigrationException extends RuntimeException {
         return new MigrationException(Kind.TOPIC_MISSING, message, null);
     }
 
-    /// Whether asking again, perhaps another broker, may help.
+    /// Returns whether a retry, possibly on another broker, may succeed.
     boolean isRetriable() {
         return kind != Kind.FATAL;
     }
 
-    /// Whether the topic was not there.
+    /// Returns whether the source reported that the topic does not exist.
     boolean isTopicMissing() {
         return kind == Kind.TOPIC_MISSING;
     }

@@ -21,20 +21,21 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// Copies some partitions, one after the other, and again, until it is stopped.
+/// A migration task that copies a set of partitions from Kafka to Weir, round-robin, until it is
+/// stopped.
 ///
-/// Where a copy ends is asked of Weir: a copier that was killed goes on there, and nothing is
-/// written twice. While one side does not answer the copier tries again, and says what it waits
-/// for; it ends at what will not change.
+/// It reads each partition's position from the target's end offset, so a restarted copier resumes
+/// without writing duplicates. It retries while either cluster is unavailable and reports what it
+/// is waiting for. It exits on a permanent error.
 final class PartitionCopier implements Runnable {
 
     private static final long IDLE_BACKOFF_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /// For records that the source has and did not send at once: it may have to get them from far
-    /// away.
+    /// The fetch wait time for records that the source has but did not return immediately, for
+    /// example because they are in remote storage.
     private static final int REMOTE_FETCH_WAIT_MS = 10_000;
 
-    /// Refusals of a batch that come again each time.
+    /// The error reasons for which retrying a batch cannot succeed.
     private static final Set<String> FATAL_REASONS =
             Set.of(
                     "ACL_DENIED",
@@ -62,12 +63,12 @@ final class PartitionCopier implements Runnable {
         this.offsets = weir.reader(ReaderConfig.DEFAULT);
     }
 
-    /// Ends the copier soon. Any thread.
+    /// Asks the copier to stop. Thread-safe.
     void stop() {
         isStopped = true;
     }
 
-    /// What ended the copier, if it did not end because it was to.
+    /// Returns the error that ended the copier, or `null` if there was none.
     @Nullable RuntimeException failure() {
         return failure;
     }
@@ -94,9 +95,9 @@ final class PartitionCopier implements Runnable {
         }
     }
 
-    /// Copies the next megabytes.
+    /// Copies the records of one fetch.
     ///
-    /// @return `false` if there were none
+    /// @return `false` if nothing was copied
     private boolean copyNext(PartitionCopyProgress progress) {
         try {
             if (progress.nextOffset == PartitionCopyProgress.UNKNOWN) {
@@ -115,7 +116,7 @@ final class PartitionCopier implements Runnable {
             closeWriter();
             if (FATAL_REASONS.contains(e.reason())) {
                 throw MigrationException.fatal(
-                        "%s: Weir does not take the records from offset %d on: %s (%s)"
+                        "%s: Weir rejected the records starting at offset %d: %s (%s)"
                                 .formatted(
                                         progress.partition,
                                         Math.max(0, progress.nextOffset),
@@ -124,7 +125,7 @@ final class PartitionCopier implements Runnable {
                         e);
             }
             progress.backOff("Weir: " + e.getMessage());
-            // Some of what was sent may be there: Weir is asked.
+            // Some batches may have been stored, so read the position from Weir again.
             progress.nextOffset = PartitionCopyProgress.UNKNOWN;
         }
         return false;
@@ -136,8 +137,8 @@ final class PartitionCopier implements Runnable {
         var sourceBounds = source.bounds(partition);
         if (end > sourceBounds.end()) {
             throw MigrationException.fatal(
-                    ("%s has %d offsets here and %d there: it was written to by others; delete the"
-                                    + " topic here, or leave it out with --exclude")
+                    ("%s ends at offset %d in Weir but at %d in the source, so another client has"
+                         + " written to it; delete the topic in Weir, or skip it with --exclude")
                             .formatted(partition, end, sourceBounds.end()));
         }
         if (offsets.offsetFor(partition, StartPosition.EARLIEST) < sourceBounds.start()
@@ -168,20 +169,23 @@ final class PartitionCopier implements Runnable {
         progress.onFetched(batches.stream().mapToLong(ByteBuffer::capacity).sum(), lag);
         if (lag > 0 && fetched.lastStableOffset() <= progress.nextOffset) {
             progress.backOff(
-                    "a transaction is open at the source at offset %d; what is behind it comes when it ends"
+                    "a transaction is open at the source at offset %d; later records are copied when it completes"
                             .formatted(progress.nextOffset));
         }
         return !batches.isEmpty();
     }
 
-    /// The source has removed records before they were copied: their offsets stay empty here.
+    /// Skips the offsets that the source deleted before they were copied, leaving them empty in the
+    /// target.
     ///
-    /// @return its first batches, which may begin before its first record
+    /// @return the source's first batches, which may begin before its log start offset
     private PartitionData skipRemoved(PartitionCopyProgress progress, long start) {
         var partition = progress.partition;
         if (progress.nextOffset > start) {
             throw MigrationException.fatal(
-                    partition + " is shorter there than here: it was made again there");
+                    partition
+                            + " is shorter in the source than in Weir: the source topic was"
+                            + " recreated");
         }
         var first = source.fetch(partition, start, 0);
         var gap = new ArrayList<ByteBuffer>();
@@ -192,7 +196,8 @@ final class PartitionCopier implements Runnable {
         return first;
     }
 
-    /// Records that a batch still has, and readers there see no more, are not seen here either.
+    /// Advances the target's log start offset to the source's, to hide deleted records that were
+    /// copied as part of a batch.
     private void trim(TopicPartition partition, long start) {
         try {
             for (var deleted :
@@ -202,9 +207,8 @@ final class PartitionCopier implements Runnable {
                 }
             }
         } catch (ClientException.Rejected e) {
-            // From a topic that is only compacted nothing is deleted: what was before the start
-            // there
-            // has a newer record of its key, or none.
+            // Records cannot be deleted from a compact-only topic. Each record before the source's
+            // start offset has a newer record with its key, or none.
             if (!e.reason().equals("POLICY_VIOLATION")) {
                 throw e;
             }

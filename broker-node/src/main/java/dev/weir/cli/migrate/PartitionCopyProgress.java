@@ -8,37 +8,40 @@ import org.jspecify.annotations.Nullable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// How far the copy of a partition has come. Written by its copier, read by any thread.
+/// The migration progress of one partition. It is updated by the partition's copier thread and may
+/// be read by any thread.
 final class PartitionCopyProgress {
 
-    /// The copy's end is not known.
+    /// The value of [#nextOffset] while the target's end offset is not known.
     static final long UNKNOWN = -1;
 
-    /// A broker that has just started does not know its topics for a moment.
+    /// How long a topic must be missing to count as deleted. A broker that has just started may
+    /// briefly report its topics as unknown.
     private static final long DELETED_AFTER_NS = TimeUnit.SECONDS.toNanos(30);
 
     private static final long BACKOFF_NS = TimeUnit.SECONDS.toNanos(1);
 
     final TopicPartition partition;
 
-    /// Where the copy ends, exclusive.
+    /// The exclusive end offset of the copy in the target.
     volatile long nextOffset = UNKNOWN;
 
-    /// Records, or offsets without one, that are in the source and not in the copy.
+    /// The number of source offsets, with or without a record, that are not copied yet.
     private volatile long lag = Long.MAX_VALUE;
 
-    /// Since when there was nothing more to copy, monotonic; 0: there was.
+    /// The monotonic time since which there has been nothing to copy, or 0 if the partition is not
+    /// idle.
     private volatile long quietSinceNs;
 
-    /// Why it does not go on now, for people.
+    /// A human-readable reason why copying is blocked, or `null`.
     private volatile @Nullable String blocker;
 
-    /// The topic was deleted there; the copy stays as it is.
+    /// Whether the topic was deleted from the source. The copy is then left unchanged.
     private volatile boolean isDeleted;
 
     private final AtomicLong copiedBytes = new AtomicLong();
 
-    // Its copier's own.
+    // Accessed only by the copier thread.
     private long missingSinceNs;
     private long backoffUntilNs;
 
@@ -50,7 +53,7 @@ final class PartitionCopyProgress {
         return copiedBytes.get();
     }
 
-    /// Records that are left to copy; 0 while that is not known.
+    /// Returns the number of records left to copy, or 0 if it is unknown.
     long lag() {
         return lag == Long.MAX_VALUE || isDeleted ? 0 : lag;
     }
@@ -63,10 +66,10 @@ final class PartitionCopyProgress {
         return isDeleted;
     }
 
-    /// The copier got an answer.
+    /// Records a successful fetch.
     ///
-    /// @param bytes that it copied
-    /// @param remaining records that are there and not here
+    /// @param bytes the number of bytes copied
+    /// @param remaining the number of records still to copy
     void onFetched(long bytes, long remaining) {
         copiedBytes.addAndGet(bytes);
         lag = remaining;
@@ -79,14 +82,15 @@ final class PartitionCopyProgress {
         }
     }
 
-    /// It cannot go on at present, and is tried again in a second.
+    /// Marks the partition as blocked and delays the next attempt by one second.
     void backOff(String reason) {
         quietSinceNs = 0;
         blocker = reason;
         backoffUntilNs = System.nanoTime() + BACKOFF_NS;
     }
 
-    /// There was no such topic. After a while that is believed.
+    /// Records that the source reported the topic as unknown. After [#DELETED_AFTER_NS], it counts
+    /// as deleted.
     void onTopicMissing(String reason) {
         backOff(reason);
         long nowNs = System.nanoTime();
@@ -96,12 +100,12 @@ final class PartitionCopyProgress {
         isDeleted = nowNs - missingSinceNs > DELETED_AFTER_NS;
     }
 
-    /// Whether the copier is to leave it alone now.
+    /// Returns whether the copier should skip the partition for now.
     boolean isBackingOff() {
         return isDeleted || (backoffUntilNs != 0 && System.nanoTime() - backoffUntilNs < 0);
     }
 
-    /// Whether there has been nothing to copy for so long.
+    /// Returns whether there has been nothing to copy for at least `durationNs`.
     boolean isQuiet(long nowNs, long durationNs) {
         long since = quietSinceNs;
         return isDeleted || (since != 0 && nowNs - since >= durationNs);

@@ -10,28 +10,29 @@ import org.jspecify.annotations.Nullable;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/// One side's records of a partition, in order, up to an offset. One thread.
+/// Iterates over a partition's records in the source or target cluster, in offset order up to an
+/// end offset, for migration verification. Not thread-safe.
 abstract class PartitionRecordCursor implements AutoCloseable {
 
     private final Deque<Record> records = new ArrayDeque<>();
     private final long endOffset;
 
-    /// Of the next batch.
+    /// The offset of the next fetch.
     private long nextOffset;
 
-    /// @param endOffset exclusive
+    /// Creates a cursor for the offsets from `nextOffset` (inclusive) to `endOffset` (exclusive).
     PartitionRecordCursor(long nextOffset, long endOffset) {
         this.nextOffset = nextOffset;
         this.endOffset = endOffset;
     }
 
-    /// Gets more, from an offset on: calls [#add] or [#skipTo].
+    /// Fetches records starting at `offset`, and calls [#add] or [#skipTo].
     abstract void fetch(long offset);
 
-    /// The first offset that is still there, asked now.
+    /// Queries the current log start offset.
     abstract long startOffset();
 
-    /// The next record, which stays the next one; `null`: there is no more.
+    /// Returns the next record without consuming it, or `null` at the end.
     final @Nullable Record peek() {
         while (records.isEmpty() && nextOffset < endOffset) {
             fetch(nextOffset);
@@ -43,7 +44,7 @@ abstract class PartitionRecordCursor implements AutoCloseable {
         records.remove();
     }
 
-    /// Leaves out what is before an offset.
+    /// Skips all records below `offset`.
     final void skipTo(long offset) {
         records.removeIf(record -> record.offset() < offset);
         nextOffset = Math.max(nextOffset, offset);

@@ -15,14 +15,15 @@ import org.apache.kafka.common.protocol.Errors;
 import java.time.Duration;
 import java.util.OptionalLong;
 
-/// Reads a partition on both sides and holds each record against the other: offset, time, key,
-/// value and headers.
+/// Verifies a migrated partition by reading it from both Kafka and Weir and comparing the offset,
+/// timestamp, key, value and headers of each record.
 ///
-/// What only one side has is a difference, unless the other one removed it: by its age or size from
-/// the front, or, in a compacted topic, because its key has a newer record.
+/// A record that only one side has is a mismatch, unless the other side removed it by retention or,
+/// in a compacted topic, because its key has a newer record.
 public final class PartitionVerifier {
 
-    /// Returns at once where there is something; a broker may have to get it from far away.
+    /// The fetch wait time. A fetch returns as soon as it has records, but the broker may have to
+    /// read them from remote storage.
     private static final int FETCH_WAIT_MS = 10_000;
 
     private static final Duration POLL_TIMEOUT = Duration.ofSeconds(30);
@@ -31,11 +32,11 @@ public final class PartitionVerifier {
     private final SourceClusterClient source;
     private final TopicPartition partition;
 
-    /// What came of it.
+    /// The counts of a successful verification.
     ///
-    /// @param equal records that both sides have
-    /// @param removed offsets or records that one side has removed already
-    /// @param unverified some of them, of which it is not known whether they might be
+    /// @param equal the number of records that are identical on both sides
+    /// @param removed the number of offsets or records that one side has already removed
+    /// @param unverified how many of `removed` were not checked against the compaction rules
     public record Result(long equal, long removed, long unverified) {
 
         Result plus(Result other) {
@@ -50,10 +51,10 @@ public final class PartitionVerifier {
         this.partition = partition;
     }
 
-    /// Compares up to where the copy ends.
+    /// Compares the records below `endOffset`.
     ///
     /// @param isCompacted whether records may be missing because their key has a newer one
-    /// @throws MigrationException at the first that differs
+    /// @throws MigrationException at the first difference
     Result verify(long endOffset, boolean isCompacted) {
         try (var reader = weir.reader(ReaderConfig.DEFAULT);
                 var sourceRecords = new SourceRecords(source.bounds(partition).start(), endOffset);
@@ -68,7 +69,7 @@ public final class PartitionVerifier {
         }
     }
 
-    /// What comes next, by offset.
+    /// The next step in merging both sides by offset.
     private sealed interface Next {
         record Both(Record expected, Record found) implements Next {}
 
@@ -108,14 +109,17 @@ public final class PartitionVerifier {
                 case Next.OnlyInSource(var record) ->
                         removed +=
                                 skipRemoved(
-                                        record, sourceRecords, targetRecords, "it is missing here");
+                                        record,
+                                        sourceRecords,
+                                        targetRecords,
+                                        "the record is missing in Weir");
                 case Next.OnlyInTarget(var record) ->
                         removed +=
                                 skipRemoved(
                                         record,
                                         targetRecords,
                                         sourceRecords,
-                                        "it is missing there");
+                                        "the record is missing in the source");
                 case Next.End() -> {
                     return new Result(equal, removed, 0);
                 }
@@ -123,8 +127,11 @@ public final class PartitionVerifier {
         }
     }
 
+    /// Skips the records below the other side's log start offset, or throws if `record` is not
+    /// among them.
+    ///
     /// @param absent the side that lacks the record
-    /// @return how many offsets it has removed
+    /// @return the number of offsets skipped
     private long skipRemoved(
             Record record,
             PartitionRecordCursor present,
@@ -167,10 +174,10 @@ public final class PartitionVerifier {
                 case Next.End() -> {
                     requireNone(
                             targetKeys.firstMissing(targetRecords.startOffset()),
-                            "it is missing here");
+                            "the record is missing in Weir");
                     requireNone(
                             sourceKeys.firstMissing(sourceRecords.startOffset()),
-                            "it is missing there");
+                            "the record is missing in the source");
                     return new Result(
                             equal, removed, targetKeys.unverified() + sourceKeys.unverified());
                 }
@@ -195,23 +202,24 @@ public final class PartitionVerifier {
 
     private void requireEqual(Record expected, Record found) {
         if (!expected.equals(found)) {
-            throw mismatch(expected.offset(), "another record is there than here");
+            throw mismatch(expected.offset(), "the records are not equal");
         }
     }
 
     private MigrationException mismatch(long offset, String reason) {
         return MigrationException.fatal(
-                "%s differs at offset %d, %s: it was written to by others; delete the topic here, or leave it out with --exclude"
+                "%s differs at offset %d (%s), so another client has written to it; delete the topic in Weir, or skip it with --exclude"
                         .formatted(partition, offset, reason));
     }
 
-    /// Whether the last record here is the one there: else somebody else wrote here.
+    /// Checks that the target's last record equals the source's record at that offset. A difference
+    /// means that another client wrote to the target.
     ///
-    /// @param end of what is here, above 0
-    /// @throws MigrationException it is not
+    /// @param end the target's end offset, greater than 0
+    /// @throws MigrationException if the records differ
     void verifyLastRecord(long end) {
         if (source.bounds(partition).end() < end) {
-            throw mismatch(end - 1, "it is missing there");
+            throw mismatch(end - 1, "the record is missing in the source");
         }
         try (var reader = weir.reader(ReaderConfig.DEFAULT);
                 var sourceRecords = new SourceRecords(end - 1, end);
@@ -224,7 +232,7 @@ public final class PartitionVerifier {
         }
     }
 
-    /// The source's side.
+    /// A cursor over the source partition.
     private final class SourceRecords extends PartitionRecordCursor {
 
         SourceRecords(long startOffset, long endOffset) {
@@ -248,7 +256,7 @@ public final class PartitionVerifier {
         }
     }
 
-    /// Weir's side.
+    /// A cursor over the target partition.
     private final class TargetRecords extends PartitionRecordCursor {
 
         private final Reader reader;
@@ -265,7 +273,7 @@ public final class PartitionVerifier {
                 var batch = reader.pollBatch(POLL_TIMEOUT);
                 if (batch.isEmpty()) {
                     throw MigrationException.fatal(
-                            "%s: Weir does not give the records from offset %d on; this says why: weir explain partition %s %d"
+                            "%s: timed out reading from Weir at offset %d; for the cause, run: weir explain partition %s %d"
                                     .formatted(
                                             partition,
                                             offset,
@@ -277,7 +285,7 @@ public final class PartitionVerifier {
                 if (!e.reason().equals("OFFSET_OUT_OF_RANGE")) {
                     throw e;
                 }
-                // Removed for its age while it was compared.
+                // Retention deleted the records during the comparison.
                 long start = Math.max(offset + 1, startOffset());
                 skipTo(start);
                 reader.assign(partition, StartPosition.at(start));

@@ -14,12 +14,13 @@ import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 import javax.crypto.spec.SecretKeySpec;
 
-/// The client's side of SCRAM (RFC 5802): shows that it knows a password without sending it.
+/// The client side of SASL/SCRAM authentication (RFC 5802), which proves knowledge of a password
+/// without sending it.
 ///
-/// One thread; one login.
+/// Not thread-safe. An instance serves one login.
 final class ScramClient {
 
-    /// Of "n,,": no binding to the channel, no other user.
+    /// The Base64-encoded GS2 header "n,,": no channel binding and no authorization identity.
     private static final String BINDING = "c=biws";
 
     private static final int MAX_ITERATIONS = 1_000_000;
@@ -37,7 +38,7 @@ final class ScramClient {
         this.nonce = Base64.getEncoder().encodeToString(random);
     }
 
-    /// What is sent first.
+    /// Returns the client-first-message.
     byte[] clientFirstMessage() {
         return ("n,," + clientFirstBare()).getBytes(StandardCharsets.UTF_8);
     }
@@ -46,9 +47,9 @@ final class ScramClient {
         return "n=" + login.user().replace("=", "=3D").replace(",", "=2C") + ",r=" + nonce;
     }
 
-    /// What is sent next.
+    /// Returns the client-final-message in response to the server-first-message.
     ///
-    /// @throws MigrationException the broker does not keep to the rules
+    /// @throws MigrationException if the server's nonce or iteration count is invalid
     byte[] clientFinalMessage(byte[] serverFirst) {
         var serverFirstMessage = new String(serverFirst, StandardCharsets.UTF_8);
         var attributes = parseAttributes(serverFirstMessage);
@@ -56,7 +57,9 @@ final class ScramClient {
         if (!attributes.getOrDefault("r", "").startsWith(nonce)
                 || iterations < 1
                 || iterations > MAX_ITERATIONS) {
-            throw MigrationException.fatal("the broker's answer to the login makes no sense");
+            throw MigrationException.fatal(
+                    "SCRAM authentication failed: the broker sent an invalid nonce or iteration"
+                            + " count");
         }
         try {
             var salt = Base64.getDecoder().decode(attributes.getOrDefault("s", ""));
@@ -78,7 +81,7 @@ final class ScramClient {
         }
     }
 
-    /// Whether the broker knows the password too.
+    /// Returns whether the server-final-message proves that the broker knows the credentials.
     boolean verifyServerSignature(byte[] serverFinal) {
         var attributes = parseAttributes(new String(serverFinal, StandardCharsets.UTF_8));
         return MessageDigest.isEqual(

@@ -20,28 +20,28 @@ import java.util.OptionalLong;
 import java.util.PriorityQueue;
 import java.util.Set;
 
-/// Makes of what Kafka sends the batches that Weir stores: the same records at the same offsets,
-/// and nothing of producers and transactions that are over.
+/// Converts the batches fetched from the source Kafka cluster into batches for Weir. Records keep
+/// their offsets, and producer ids and transaction state are removed.
 ///
-/// Markers and what was rolled back leave their offsets empty. Stateless.
+/// Transaction markers and aborted records are dropped, leaving their offsets empty. Stateless.
 final class SourceBatchConverter {
 
-    /// Type of a marker, in its key.
+    /// The control record type of an abort marker, stored in its key.
     private static final int ABORT = 0;
 
-    /// Kafka's compaction marks batches with tombstones by it, and has their base timestamp say
-    /// when these may go. Records' times are relative to that one too, so it stays.
+    /// The attribute that Kafka's cleaner sets on a batch with tombstones whose base timestamp
+    /// holds the delete horizon. The flag is cleared, but the base timestamp is kept because record
+    /// timestamps are relative to it.
     private static final int DELETE_HORIZON_MASK = 0x40;
 
     private SourceBatchConverter() {}
 
-    /// The batches from `offset` on, without gaps between them.
+    /// Returns converted batches that cover the offsets from `offset` on without gaps.
     ///
-    /// @param partition for messages
-    /// @param offset where the copy ends; nothing of what is sent may begin before it and reach
-    ///   beyond it
-    /// @return writable, in order; empty if there is nothing yet
-    /// @throws MigrationException the partition has batches of Kafka's formats before 0.11
+    /// @param partition used in error messages
+    /// @param offset the end offset of the copy; no fetched batch may straddle it
+    /// @return writable buffers in offset order; empty if there are no new records
+    /// @throws MigrationException if the partition has batches in a format from before Kafka 0.11
     static List<ByteBuffer> convert(TopicPartition partition, PartitionData fetched, long offset) {
         if (!(fetched.records() instanceof MemoryRecords records)) {
             return List.of();
@@ -50,8 +50,8 @@ final class SourceBatchConverter {
         if (received.remaining() > MAGIC_POSITION
                 && received.get(received.position() + MAGIC_POSITION) != MAGIC) {
             throw MigrationException.fatal(
-                    ("%s has records in a format from before Kafka 0.11 at offset %d: write them"
-                                    + " anew there, or leave the topic out with --exclude")
+                    ("%s has records in a format from before Kafka 0.11 at offset %d: rewrite them"
+                                    + " in the source, or skip the topic with --exclude")
                             .formatted(partition, received.getLong(received.position())));
         }
         return convert(received, aborted(fetched), offset);
@@ -75,7 +75,7 @@ final class SourceBatchConverter {
             int position = received.position();
             int bytes = received.getInt(position + BATCH_LENGTH_POSITION) + LENGTH_PREFIX_BYTES;
             if (bytes > received.remaining() || received.get(position + MAGIC_POSITION) != MAGIC) {
-                // Cut, or of an old format: then the next answer begins with it.
+                // The batch is incomplete or in an old format. The next fetch starts with it.
                 break;
             }
             received.position(position + bytes);
@@ -108,13 +108,14 @@ final class SourceBatchConverter {
 
     private static boolean isAbort(RecordBatch marker) {
         if (marker.recordCount() == 0) {
-            return false; // Compaction took what it said.
+            return false; // Compaction removed the marker's record.
         }
         var key = RecordReader.open(marker).next().key();
         return key != null && key.remaining() >= 4 && key.getShort(key.position() + 2) == ABORT;
     }
 
-    /// Makes offsets that have no record part of the batch before them, or a batch of their own.
+    /// Covers the empty offsets from `from` (inclusive) to `to` (exclusive) by extending the last
+    /// batch or adding empty batches.
     static void fillGap(List<ByteBuffer> copies, long from, long to) {
         long next = from;
         if (next < to && !copies.isEmpty()) {
@@ -150,7 +151,7 @@ final class SourceBatchConverter {
         return copy.putShort(ATTRIBUTES_POSITION, (short) attributes);
     }
 
-    /// Where the first batch begins, which may be before what was asked for.
+    /// Returns the base offset of the first fetched batch, which may be below the requested offset.
     static OptionalLong firstOffset(PartitionData fetched) {
         return fetched.records() instanceof MemoryRecords records
                         && records.buffer().remaining() >= HEADER_BYTES
@@ -158,12 +159,12 @@ final class SourceBatchConverter {
                 : OptionalLong.empty();
     }
 
-    /// The offset behind a batch.
+    /// Returns the offset that follows a batch.
     static long nextOffset(ByteBuffer copy) {
         return RecordBatch.peek(copy, 0).nextOffset();
     }
 
-    /// Takes the producer out, and makes the sum anew.
+    /// Clears the producer id, epoch and sequence, and recomputes the CRC.
     static void finalizeBatch(ByteBuffer copy) {
         copy.putLong(PRODUCER_ID_POSITION, -1)
                 .putShort(PRODUCER_EPOCH_POSITION, (short) -1)

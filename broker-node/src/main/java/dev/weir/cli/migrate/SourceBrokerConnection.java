@@ -27,7 +27,8 @@ import java.util.Map;
 
 import javax.net.ssl.SSLException;
 
-/// A connection to a broker, for one question at a time. One thread.
+/// A blocking connection to one broker of the source Kafka cluster, with one request in flight at a
+/// time. Not thread-safe.
 final class SourceBrokerConnection implements AutoCloseable {
 
     private static final String CLIENT_ID = "weir-migrate";
@@ -42,7 +43,7 @@ final class SourceBrokerConnection implements AutoCloseable {
     private int correlationId;
     private boolean isBroken;
 
-    /// Versions that the broker takes, both inclusive.
+    /// The inclusive range of versions that the broker supports for an API.
     private record VersionRange(short lowest, short highest) {}
 
     private SourceBrokerConnection(String address, Socket socket) throws IOException {
@@ -51,9 +52,9 @@ final class SourceBrokerConnection implements AutoCloseable {
         this.in = new DataInputStream(socket.getInputStream());
     }
 
-    /// Connects and logs in.
+    /// Connects, authenticates and fetches the supported API versions.
     ///
-    /// @throws MigrationException it did not come about
+    /// @throws MigrationException if any of these steps fails
     static SourceBrokerConnection open(String host, int port, SourceSecurityConfig security) {
         var address = host + ":" + port;
         try {
@@ -71,12 +72,12 @@ final class SourceBrokerConnection implements AutoCloseable {
             }
         } catch (SSLException e) {
             throw MigrationException.fatal(
-                    "%s answers, but not with the TLS that is wanted (%s): check security.protocol and the certificates"
+                    "the TLS handshake with %s failed (%s): check security.protocol and the certificates"
                             .formatted(address, e.getMessage()),
                     e);
         } catch (IOException e) {
             throw MigrationException.retriable(
-                    "%s does not answer (%s): name the address of a broker of Kafka"
+                    "cannot connect to %s (%s): specify the address of a Kafka broker"
                             .formatted(address, e.getMessage()),
                     e);
         }
@@ -91,7 +92,7 @@ final class SourceBrokerConnection implements AutoCloseable {
                         (short) 0,
                         new ApiVersionsRequestData(),
                         new ApiVersionsResponseData());
-        checkError(response.errorCode(), "its versions", null);
+        checkError(response.errorCode(), "the ApiVersions request", null);
         response.apiKeys()
                 .forEach(
                         api ->
@@ -112,7 +113,7 @@ final class SourceBrokerConnection implements AutoCloseable {
                         new SaslHandshakeResponseData());
         if (offered.errorCode() != 0) {
             throw MigrationException.fatal(
-                    "%s offers %s, not %s"
+                    "%s supports the SASL mechanisms %s, not %s"
                             .formatted(address, offered.mechanisms(), login.mechanism()));
         }
         if (login.mechanism().equals("PLAIN")) {
@@ -123,7 +124,10 @@ final class SourceBrokerConnection implements AutoCloseable {
         var scram = new ScramClient(login);
         if (!scram.verifyServerSignature(
                 authenticate(scram.clientFinalMessage(authenticate(scram.clientFirstMessage()))))) {
-            throw MigrationException.fatal(address + " does not know the password itself");
+            throw MigrationException.fatal(
+                    "SCRAM authentication failed: "
+                            + address
+                            + " sent an invalid server signature");
         }
     }
 
@@ -140,23 +144,24 @@ final class SourceBrokerConnection implements AutoCloseable {
         return response.authBytes();
     }
 
-    /// The version in which both sides speak of something.
+    /// Returns the highest version of `api` that both sides support.
     ///
-    /// @param highest that the caller can fill and read
-    /// @throws MigrationException there is none
+    /// @param highest the highest version that the caller can write and read
+    /// @throws MigrationException if there is no common version
     short version(KafkaApi api, int highest) {
         var range = versions.get(api.key());
         int version = range == null ? -1 : Math.min(highest, range.highest());
         if (range == null || version < range.lowest() || version < api.minVersion()) {
-            throw MigrationException.fatal(address + " does not know " + api + " as it is asked");
+            throw MigrationException.fatal(
+                    address + " does not support a compatible version of " + api);
         }
         return (short) version;
     }
 
-    /// Asks in the version that [#version] says.
+    /// Sends a request in the version that [#version] selects and waits for the response.
     ///
-    /// @param response is filled
-    /// @throws MigrationException no answer came; the connection is of no more use
+    /// @param response filled in and returned
+    /// @throws MigrationException if no response arrives; the connection is then unusable
     <T extends ApiMessage> T send(KafkaApi api, int highest, ApiMessage request, T response) {
         short version = version(api, highest);
         return exchange(
@@ -185,26 +190,29 @@ final class SourceBrokerConnection implements AutoCloseable {
             socket.getOutputStream().write(serialize(header, headerVersion, request, version));
             int length = in.readInt();
             if (length < 4 || length > MAX_RESPONSE_BYTES) {
-                throw new IOException("an answer of " + length + " bytes: is this a broker?");
+                throw new IOException(
+                        "invalid response length of "
+                                + length
+                                + " bytes; this may not be a Kafka broker");
             }
             var bytes = ByteBuffer.wrap(in.readNBytes(length));
             if (bytes.remaining() < length) {
-                throw new IOException("the connection ended");
+                throw new IOException("the connection was closed");
             }
             var accessor = new ByteBufferAccessor(bytes);
             var responseHeader = new ResponseHeaderData(accessor, responseHeaderVersion);
             if (responseHeader.correlationId() != correlationId) {
-                throw new IOException("an answer to another question");
+                throw new IOException("the response has an unexpected correlation id");
             }
             response.read(accessor, version);
             return response;
         } catch (IOException e) {
             close();
-            throw MigrationException.retriable(address + " does not answer: " + e.getMessage(), e);
+            throw MigrationException.retriable(address + " did not respond: " + e.getMessage(), e);
         }
     }
 
-    /// Whether it is of no more use: an answer was missed, or it was closed.
+    /// Returns whether the connection has failed or was closed.
     boolean isBroken() {
         return isBroken;
     }
@@ -222,13 +230,15 @@ final class SourceBrokerConnection implements AutoCloseable {
         return bytes.array();
     }
 
-    /// @param operation was asked for, in the message
+    /// Throws if `error` is not 0.
+    ///
+    /// @param operation describes the request in the error message
     private void checkError(
             short error, String operation, @org.jspecify.annotations.Nullable String message) {
         if (error != 0) {
             var code = Errors.forCode(error);
             throw MigrationException.fatal(
-                    "%s refuses %s: %s"
+                    "%s rejected %s: %s"
                             .formatted(
                                     address,
                                     operation,
@@ -242,7 +252,7 @@ final class SourceBrokerConnection implements AutoCloseable {
         try {
             socket.close();
         } catch (IOException ignored) {
-            // Nothing more is wanted of it.
+            // The socket is being discarded anyway.
         }
     }
 }

@@ -29,16 +29,18 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// The cluster that is copied, as its brokers tell of it.
+/// A minimal blocking Kafka client that reads metadata, offsets and records from the source cluster
+/// of a migration.
 ///
-/// Blocks; asks again, for as long as its caller is patient, while a broker is away or a leader
-/// moves. One thread.
+/// It retries after broker failures and leader changes until its retry timeout expires. Not
+/// thread-safe.
 final class SourceClusterClient implements AutoCloseable {
 
-    /// For questions of which nobody tells that they wait.
+    /// The retry timeout for callers that do not report that they are waiting.
     static final Duration DEFAULT_RETRY_TIMEOUT = Duration.ofSeconds(30);
 
-    /// A broker that has never answered is rather a wrong address.
+    /// The shorter retry timeout before the first response, when a wrong address is the likely
+    /// cause.
     private static final long INITIAL_RETRY_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);
 
     private static final long RETRY_BACKOFF_NS = TimeUnit.MILLISECONDS.toNanos(250);
@@ -48,7 +50,7 @@ final class SourceClusterClient implements AutoCloseable {
     private static final int EARLIEST = -2;
     private static final int LATEST = -1;
 
-    /// Until then topics are named, later they are numbered.
+    /// The last `Fetch` version that identifies topics by name.
     private static final int FETCH_VERSION = 12;
 
     private final List<HostPort> bootstrap;
@@ -59,8 +61,7 @@ final class SourceClusterClient implements AutoCloseable {
     private final Map<TopicPartition, Integer> leaders = new HashMap<>();
     private String clusterId = "";
 
-    /// Offsets of a partition: the first record there is, and the end of what is committed,
-    /// exclusive.
+    /// A partition's log start offset (inclusive) and last stable offset (exclusive).
     record Bounds(long start, long end) {}
 
     SourceClusterClient(
@@ -70,12 +71,12 @@ final class SourceClusterClient implements AutoCloseable {
         this.retryTimeoutNs = retryTimeout.toNanos();
     }
 
-    /// Its id, once a question was answered.
+    /// Returns the source's cluster id, or an empty string before the first metadata response.
     String clusterId() {
         return clusterId;
     }
 
-    /// Where a partition begins and ends now.
+    /// Queries a partition's current start and end offsets.
     Bounds bounds(TopicPartition partition) {
         return withRetries(
                 () -> new Bounds(offset(partition, EARLIEST), offset(partition, LATEST)));
@@ -97,14 +98,16 @@ final class SourceClusterClient implements AutoCloseable {
                 leader(partition)
                         .send(KafkaApi.LIST_OFFSETS, 6, request, new ListOffsetsResponseData());
         var found = response.topics().getFirst().partitions().getFirst();
-        checkError(found.errorCode(), "the offsets of " + partition);
+        checkError(found.errorCode(), "for the offsets of " + partition);
         return found.offset();
     }
 
-    /// Committed batches from an offset on; the first may begin before it, the last may be cut.
+    /// Fetches committed batches from `offset`. The first may begin before it, and the last may be
+    /// incomplete.
     ///
-    /// @param waitMs how long a broker may wait for the first, or take to get it from far away
-    /// @return with the error `OFFSET_OUT_OF_RANGE`, or with none
+    /// @param waitMs how long the broker may wait for records or take to read them from remote
+    ///   storage
+    /// @return data whose error code is `NONE` or `OFFSET_OUT_OF_RANGE`
     PartitionData fetch(TopicPartition partition, long offset, int waitMs) {
         var requested =
                 new FetchPartition()
@@ -140,14 +143,15 @@ final class SourceClusterClient implements AutoCloseable {
             if (!response.responses().isEmpty()) {
                 return response;
             }
-            // Who reads more than a quota allows is answered without any topic, and told to wait.
+            // A client that exceeds its quota gets a response without topics and with a throttle
+            // time.
             long waitMs = Math.min(response.throttleTimeMs(), MAX_THROTTLE_MS);
             LockSupport.parkNanos(
                     Math.max(RETRY_BACKOFF_NS, TimeUnit.MILLISECONDS.toNanos(waitMs)));
         }
     }
 
-    /// Learns brokers and leaders anew.
+    /// Refreshes the brokers and partition leaders.
     MetadataResponseData refresh() {
         var request = new MetadataRequestData().setTopics(null).setAllowAutoTopicCreation(false);
         var response =
@@ -171,7 +175,7 @@ final class SourceClusterClient implements AutoCloseable {
         return response;
     }
 
-    /// All that the last [#refresh] named.
+    /// Returns the brokers found by the last [#refresh].
     Collection<HostPort> brokers() {
         return List.copyOf(brokers.values());
     }
@@ -191,7 +195,7 @@ final class SourceClusterClient implements AutoCloseable {
         return connectionTo(leader);
     }
 
-    /// A connection to whichever broker takes one.
+    /// Returns a connection to the first broker that accepts one.
     SourceBrokerConnection anyConnection() {
         MigrationException last = null;
         var all = new ArrayList<>(brokers.values());
@@ -203,10 +207,10 @@ final class SourceClusterClient implements AutoCloseable {
                 last = e;
             }
         }
-        throw last == null ? MigrationException.fatal("no broker is named") : last;
+        throw last == null ? MigrationException.fatal("no source broker address was given") : last;
     }
 
-    /// A connection to this one.
+    /// Returns a connection to `broker`, opening one if necessary.
     SourceBrokerConnection connectionTo(HostPort broker) {
         var open = connections.get(broker);
         if (open == null || open.isBroken()) {
@@ -216,7 +220,8 @@ final class SourceClusterClient implements AutoCloseable {
         return open;
     }
 
-    /// Asks again, with newly learnt leaders, what may pass.
+    /// Runs `operation`, retrying retriable failures with refreshed leaders until the retry timeout
+    /// expires.
     <T> T withRetries(Supplier<T> operation) {
         long timeoutNs =
                 clusterId.isEmpty()
@@ -236,14 +241,16 @@ final class SourceClusterClient implements AutoCloseable {
         }
     }
 
-    /// @param operation was asked for, in the message
-    /// @throws MigrationException if there is an error
+    /// Converts a Kafka error code into an exception.
+    ///
+    /// @param operation completes "Kafka rejected the request" in the message
+    /// @throws MigrationException if `error` is not 0
     static void checkError(short error, String operation) {
         if (error == 0) {
             return;
         }
         var code = Errors.forCode(error);
-        var message = "Kafka refuses %s: %s".formatted(operation, code.message());
+        var message = "Kafka rejected the request %s: %s".formatted(operation, code.message());
         Function<String, MigrationException> kind =
                 switch (code) {
                     case UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID ->
@@ -265,7 +272,7 @@ final class SourceClusterClient implements AutoCloseable {
         throw kind.apply(message);
     }
 
-    /// Closes all connections; the next question opens new ones.
+    /// Closes all connections. The next request opens new ones.
     @Override
     public void close() {
         connections.values().forEach(SourceBrokerConnection::close);

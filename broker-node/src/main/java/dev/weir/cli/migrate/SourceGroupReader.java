@@ -17,20 +17,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 
-/// The consumer groups of the cluster that is copied. One thread.
+/// Reads the consumer groups of the source Kafka cluster and their committed offsets. Not
+/// thread-safe.
 final class SourceGroupReader {
 
     private final SourceClusterClient cluster;
 
-    /// @param offset of the next record to read
-    /// @param metadata what the program keeps beside it; may be empty
+    /// A committed offset.
+    ///
+    /// @param offset the offset of the next record to consume
+    /// @param metadata the application's commit metadata; may be empty
     record Committed(long offset, String metadata) {}
 
     SourceGroupReader(SourceClusterClient cluster) {
         this.cluster = cluster;
     }
 
-    /// The names of all that commit offsets, in order.
+    /// Returns the sorted names of the consumer groups, including groups that only commit offsets.
     List<String> names() {
         return cluster.withRetries(
                 () -> {
@@ -44,7 +47,7 @@ final class SourceGroupReader {
                                                 4,
                                                 new ListGroupsRequestData(),
                                                 new ListGroupsResponseData());
-                        SourceClusterClient.checkError(response.errorCode(), "its groups");
+                        SourceClusterClient.checkError(response.errorCode(), "to list groups");
                         response.groups().stream()
                                 .filter(
                                         group ->
@@ -56,7 +59,7 @@ final class SourceGroupReader {
                 });
     }
 
-    /// What a group has committed.
+    /// Returns a group's committed offsets.
     Map<TopicPartition, Committed> committed(String group) {
         return cluster.withRetries(
                 () -> {
@@ -68,7 +71,7 @@ final class SourceGroupReader {
                                             new FindCoordinatorRequestData().setKey(group),
                                             new FindCoordinatorResponseData());
                     SourceClusterClient.checkError(
-                            found.errorCode(), "the coordinator of " + group);
+                            found.errorCode(), "for the coordinator of " + group);
                     var response =
                             cluster.connectionTo(new HostPort(found.host(), found.port()))
                                     .send(
@@ -78,7 +81,8 @@ final class SourceGroupReader {
                                                     .setGroupId(group)
                                                     .setTopics(null),
                                             new OffsetFetchResponseData());
-                    SourceClusterClient.checkError(response.errorCode(), "the offsets of " + group);
+                    SourceClusterClient.checkError(
+                            response.errorCode(), "for the offsets of " + group);
                     return offsets(group, response);
                 });
     }
@@ -88,7 +92,7 @@ final class SourceGroupReader {
         var offsets = new HashMap<TopicPartition, Committed>();
         for (var topic : response.topics()) {
             for (var each : topic.partitions()) {
-                SourceClusterClient.checkError(each.errorCode(), "the offsets of " + group);
+                SourceClusterClient.checkError(each.errorCode(), "for the offsets of " + group);
                 if (each.committedOffset() >= 0) {
                     var metadata = each.metadata() == null ? "" : each.metadata();
                     offsets.put(

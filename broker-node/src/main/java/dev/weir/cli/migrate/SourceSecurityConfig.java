@@ -22,30 +22,31 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 
-/// How to connect to brokers: the settings that Kafka's own clients take from a file, as far as
-/// they are about TLS and passwords.
+/// The TLS and SASL settings for connecting to the source Kafka cluster, read from a Kafka client
+/// properties file.
 ///
-/// @param tls `null`: none
-/// @param login `null`: none
+/// @param tls the TLS context, or `null` for plaintext
+/// @param isHostChecked whether to verify the broker's host name against its certificate
+/// @param login the SASL credentials, or `null` for no authentication
 public record SourceSecurityConfig(
         @Nullable SSLContext tls, boolean isHostChecked, @Nullable Login login) {
 
-    /// A name and password, and how they are shown.
+    /// A SASL mechanism and its credentials.
     ///
     /// @param mechanism `PLAIN`, `SCRAM-SHA-256` or `SCRAM-SHA-512`
     record Login(String mechanism, String user, String password) {}
 
-    /// No TLS, no password.
+    /// Plaintext without authentication.
     public static final SourceSecurityConfig NONE = new SourceSecurityConfig(null, false, null);
 
     private static final int CONNECT_TIMEOUT_MS = 5_000;
 
-    /// A broker that says nothing for so long is given up.
+    /// A connection fails if the broker sends nothing for this long.
     private static final int READ_TIMEOUT_MS = 15_000;
 
-    /// Reads a `client.properties`.
+    /// Reads a `client.properties` file.
     ///
-    /// @throws MigrationException it cannot be read, or asks for what is not supported
+    /// @throws MigrationException if the file cannot be read or has unsupported settings
     public static SourceSecurityConfig read(Path file) {
         var settings = new Properties();
         try (Reader reader = Files.newBufferedReader(file)) {
@@ -82,7 +83,7 @@ public record SourceSecurityConfig(
         var mechanism = settings.getProperty("sasl.mechanism", "GSSAPI");
         if (!mechanism.equals("PLAIN") && !mechanism.startsWith("SCRAM-SHA-")) {
             throw new IllegalArgumentException(
-                    "sasl.mechanism " + mechanism + " is not supported: PLAIN and SCRAM are");
+                    "sasl.mechanism " + mechanism + " is not supported: use PLAIN or SCRAM");
         }
         var jaas = settings.getProperty("sasl.jaas.config", "");
         return new Login(mechanism, jaasOption(jaas, "username"), jaasOption(jaas, "password"));
@@ -101,7 +102,7 @@ public record SourceSecurityConfig(
                 .orElseThrow();
     }
 
-    /// Opens a connection; with TLS, after its handshake.
+    /// Opens a socket and, with TLS, completes the handshake.
     Socket connect(String host, int port) throws IOException {
         var plain = new Socket();
         try {

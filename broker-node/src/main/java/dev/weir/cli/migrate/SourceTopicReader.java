@@ -17,10 +17,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
-/// The topics of the cluster that is copied. One thread.
+/// Reads the topics of the source Kafka cluster with their partition counts and configuration. Not
+/// thread-safe.
 final class SourceTopicReader {
 
-    /// What Kafka keeps for itself. Other names with two underscores are those of programs.
+    /// Kafka's internal topics. Other names that start with two underscores belong to applications.
     private static final Set<String> INTERNAL_TOPICS =
             Set.of(
                     "__consumer_offsets",
@@ -29,9 +30,9 @@ final class SourceTopicReader {
                     "__cluster_metadata",
                     "__remote_log_metadata");
 
-    /// Settings that decide which records there are. Where a broker's file has them, they hold for
-    /// topics that say nothing, and have to be said here: else records that are kept there for ever
-    /// would be deleted here within a minute.
+    /// The settings that determine which records are retained. If a topic inherits them from the
+    /// source brokers, they must be set explicitly on the target topic. Otherwise Weir could delete
+    /// within a minute records that the source retains forever.
     private static final Set<String> INHERITED_CONFIGS =
             Set.of(
                     "cleanup.policy",
@@ -49,10 +50,10 @@ final class SourceTopicReader {
 
     private final SourceClusterClient cluster;
 
-    /// A topic.
+    /// A source topic.
     ///
-    /// @param settings those that were set for it
-    /// @param inherited those that were set for its brokers, and decide what is kept
+    /// @param settings the topic-level configuration
+    /// @param inherited the values of [#INHERITED_CONFIGS] that the topic inherits from the brokers
     record Topic(
             String name,
             int partitions,
@@ -69,7 +70,8 @@ final class SourceTopicReader {
         this.cluster = cluster;
     }
 
-    /// Those that are wanted, but for Kafka's own, by name. The others are not asked about.
+    /// Returns the non-internal topics that match `filter`, sorted by name. The configuration of
+    /// other topics is not requested.
     List<Topic> all(Predicate<String> filter) {
         return cluster.withRetries(
                 () -> {
@@ -81,7 +83,7 @@ final class SourceTopicReader {
                 });
     }
 
-    /// How many partitions each has; one question.
+    /// Returns the partition count of each matching topic, using a single metadata request.
     SortedMap<String, Integer> partitions(Predicate<String> filter) {
         return cluster.withRetries(() -> readPartitions(filter));
     }
@@ -120,7 +122,7 @@ final class SourceTopicReader {
                                 new DescribeConfigsResponseData());
         for (var topic : response.results()) {
             SourceClusterClient.checkError(
-                    topic.errorCode(), "the settings of " + topic.resourceName());
+                    topic.errorCode(), "for the settings of " + topic.resourceName());
             settings.put(topic.resourceName(), topic);
         }
         return settings;

@@ -4,13 +4,15 @@ package dev.weir.cli.migrate;
 import java.util.List;
 import java.util.SortedMap;
 
-/// What is to be copied of a topic.
+/// The plan for migrating one topic from Kafka to Weir: its partitions, size and configuration.
 ///
-/// @param targetPartitions how many of them are here already; 0: the topic is made
-/// @param records offsets that it has now
-/// @param settings that hold here too: those of the topic, and those of its brokers that decide
-///   what is kept
-/// @param unsupportedConfigs settings that Weir does not have
+/// @param partitions the number of partitions in the source
+/// @param targetPartitions the number of partitions that already exist in Weir; 0 if the topic must
+///   be created
+/// @param records the current number of offsets in the source, over all partitions
+/// @param settings the configuration to apply in Weir: the topic's own settings, and the inherited
+///   broker settings that affect retention
+/// @param unsupportedConfigs the settings that Weir does not support, as `key=value`
 public record TopicMigrationPlan(
         String name,
         int partitions,
@@ -19,7 +21,7 @@ public record TopicMigrationPlan(
         SortedMap<String, String> settings,
         List<String> unsupportedConfigs) {
 
-    /// Whether it is made here; else a copy goes on.
+    /// Returns whether the topic must be created, as opposed to resuming an earlier copy.
     public boolean isNew() {
         return targetPartitions == 0;
     }

@@ -24,7 +24,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/// Says what is to be copied, and makes the topics for it. One thread.
+/// Plans a migration by comparing the topics in Kafka and Weir, and creates or updates the topics
+/// in Weir accordingly. Not thread-safe.
 final class TopicMigrationPlanner {
 
     private final WeirClient weir;
@@ -37,9 +38,9 @@ final class TopicMigrationPlanner {
         this.topics = new SourceTopicReader(source);
     }
 
-    /// What would be done; changes nothing.
+    /// Returns the plan for the source topics that match `filter`, without changing anything.
     ///
-    /// @throws MigrationException a topic here is no copy of the one there
+    /// @throws MigrationException if an existing target topic is not a copy of the source topic
     List<TopicMigrationPlan> plan(Predicate<String> filter) {
         var sourceTopics = topics.all(filter);
         var targetClusterId = UUID.fromString(weir.admin().serverInfo().clusterId());
@@ -59,7 +60,7 @@ final class TopicMigrationPlanner {
             SourceTopicReader.Topic topic, int targetPartitions, Map<String, String> defaults) {
         if (targetPartitions > topic.partitions()) {
             throw MigrationException.fatal(
-                    "%s has %d partitions here and %d there: delete it here, or leave it out with --exclude"
+                    "%s has %d partitions in Weir but %d in the source: delete it in Weir, or skip it with --exclude"
                             .formatted(topic.name(), targetPartitions, topic.partitions()));
         }
         checkIsCopy(topic.name(), targetPartitions);
@@ -85,7 +86,7 @@ final class TopicMigrationPlanner {
                 topic.name(), topic.partitions(), targetPartitions, records, settings, unsupported);
     }
 
-    /// A topic that others wrote to is not copied over.
+    /// Rejects an existing target topic that another client has written to.
     private void checkIsCopy(String topic, int partitions) {
         if (partitions == 0) {
             return;
@@ -123,7 +124,7 @@ final class TopicMigrationPlanner {
         }
     }
 
-    /// Has a topic be here as it is there: made, with as many partitions, with the same settings.
+    /// Creates or alters the target topic so that its partition count and settings match the plan.
     void apply(TopicMigrationPlan topic) {
         var admin = weir.admin();
         if (topic.isNew()) {
@@ -141,7 +142,7 @@ final class TopicMigrationPlanner {
         }
     }
 
-    /// Whether records of a topic may be missing on either side because their key has a newer one.
+    /// Returns whether the topic is compacted in either cluster.
     boolean isCompacted(String topic) {
         var target = values(weir.admin().describeTopic(topic).configs());
         return target.getOrDefault("cleanup.policy", "").contains("compact")
@@ -149,7 +150,7 @@ final class TopicMigrationPlanner {
                         .anyMatch(SourceTopicReader.Topic::isCompacted);
     }
 
-    /// How many partitions each has there now.
+    /// Returns the current partition count of each matching source topic.
     SortedMap<String, Integer> partitions(Predicate<String> filter) {
         return topics.partitions(filter);
     }

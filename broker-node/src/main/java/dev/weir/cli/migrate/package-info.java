@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-/// Copies topics and groups' offsets from a cluster of Kafka.
+/// The implementation of `weir migrate`, which copies topics and consumer group offsets from a
+/// Kafka cluster (the source) to Weir (the target).
 ///
-/// Asks Kafka over its protocol, with blocking connections, and writes to Weir as any client does.
+/// [KafkaMigration] is the entry point. It uses [TopicMigrationPlanner] to create the topics,
+/// [PartitionCopier] to copy records at their original offsets, [GroupOffsetCopier] to copy
+/// committed offsets, and [PartitionVerifier] to compare both sides. The source is read over
+/// blocking Kafka-protocol connections ([SourceClusterClient]), and the target is written through
+/// the regular Weir client.
 @NullMarked
 package dev.weir.cli.migrate;
 

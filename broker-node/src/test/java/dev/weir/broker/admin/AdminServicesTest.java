@@ -40,7 +40,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/// The room as any door calls it.
+/// Tests the admin services directly, without a protocol adapter, against a stub controller.
 class AdminServicesTest {
 
     private static final int MAX_PARTITIONS = 10;
@@ -122,7 +122,7 @@ class AdminServicesTest {
         return catchThrowableOfType(ApiException.class, call).error().reason();
     }
 
-    /// Carries out every creation.
+    /// A controller that commits every topic creation.
     private final class StubController extends StubMetadataSource {
 
         StubController(ClusterImage image) {

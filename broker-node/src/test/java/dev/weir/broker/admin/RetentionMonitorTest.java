@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
+/// Tests the remedy that [RetentionMonitor] reports while retention is suspended.
 class RetentionMonitorTest {
 
     @Test

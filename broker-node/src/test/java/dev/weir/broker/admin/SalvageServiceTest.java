@@ -42,7 +42,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntFunction;
 
-/// Tests a salvage on node 1 whose election comes after the partition got a leader.
+/// Tests a salvage on node 1 when the partition gets a leader before the salvage's own election.
 class SalvageServiceTest {
 
     private static final UUID TOPIC = new UUID(1, 1);

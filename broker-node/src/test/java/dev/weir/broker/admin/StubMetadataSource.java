@@ -15,7 +15,8 @@ import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 
-/// Metadata whose image the test sets, with a controller whose decisions the test supplies.
+/// A metadata source and controller gateway for tests. The test sets the image, and a subclass
+/// supplies the controller's responses.
 abstract class StubMetadataSource implements MetadataSource, ControllerGateway {
 
     private ClusterImage image;

@@ -44,6 +44,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
+/// Tests the gRPC admin and metadata services and `InitProducer` on a single node.
 class AdminAndMetadataApiTest {
 
     @TempDir private static Path directory;

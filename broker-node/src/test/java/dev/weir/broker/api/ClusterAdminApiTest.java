@@ -26,7 +26,8 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 
-/// Voters and brokers are changed over a node that is all there is.
+/// Tests voter changes, broker removal and leader elections through the gRPC admin service of a
+/// single node.
 class ClusterAdminApiTest {
 
     @TempDir private static Path directory;
@@ -70,7 +71,7 @@ class ClusterAdminApiTest {
                 .isEqualTo(ErrorReason.QUORUM_AT_RISK);
     }
 
-    /// Which of the two comes first is up to the node: it takes calls as its threads come to them.
+    /// The node may process the two concurrent calls in either order.
     @Test
     void rejectsUnreachableVoterAndConcurrentVoterChange() {
         var stub = AdminServiceGrpc.newFutureStub(node.channel());

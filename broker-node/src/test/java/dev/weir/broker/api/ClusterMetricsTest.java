@@ -22,7 +22,8 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/// What the meters of three nodes add up to, whichever node clients use.
+/// Tests that the metrics of three nodes add up to the clients' actual traffic when requests are
+/// forwarded.
 class ClusterMetricsTest {
 
     @Test

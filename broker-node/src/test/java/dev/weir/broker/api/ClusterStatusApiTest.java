@@ -45,7 +45,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
-/// Any node tells of the whole cluster.
+/// Tests that each of three nodes reports the status of the whole cluster through the gRPC cluster
+/// status service.
 class ClusterStatusApiTest {
 
     private static final int RECORDS = 30;
@@ -99,7 +100,8 @@ class ClusterStatusApiTest {
         return ClusterStatusServiceGrpc.newBlockingStub(cluster.channel(node));
     }
 
-    /// A look may be some seconds old.
+    /// Repeats a query until its response meets the condition, because the cluster status may be a
+    /// few seconds old.
     private static <T> T awaitResponse(Supplier<T> query, Predicate<T> condition) {
         long endNs = System.nanoTime() + Duration.ofSeconds(60).toNanos();
         var response = query.get();
@@ -139,7 +141,7 @@ class ClusterStatusApiTest {
         var explain = ExplainServiceGrpc.newBlockingStub(cluster.channel(3));
         awaitResponse(
                 () -> explain.explainCluster(ExplainClusterRequest.getDefaultInstance()),
-                health -> health.getDetail().contains("3 nodes serve"));
+                health -> health.getDetail().contains("3 nodes are serving"));
     }
 
     @Test
@@ -219,7 +221,7 @@ class ClusterStatusApiTest {
                 .singleElement()
                 .satisfies(
                         change -> {
-                            assertThat(change.getText()).endsWith("deleted gone");
+                            assertThat(change.getText()).endsWith("deleted topic gone");
                             assertThat(change.getAuthor().getHost()).isEqualTo("127.0.0.1");
                             assertThat(change.getAuthor().getProtocol()).isEqualTo("grpc");
                         });
@@ -234,7 +236,7 @@ class ClusterStatusApiTest {
     }
 
     private static void assertSame(ProtocolMessageEnum[] protoValues, Enum<?>[] serviceValues) {
-        // The last one is for numbers that are not known.
+        // Protobuf adds UNRECOGNIZED as the last value.
         assertThat(protoValues).hasSize(serviceValues.length + 1);
         IntStream.range(1, serviceValues.length)
                 .forEach(

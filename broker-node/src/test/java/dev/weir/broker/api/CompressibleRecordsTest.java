@@ -37,13 +37,14 @@ import java.util.Map;
 import java.util.Random;
 import java.util.function.Supplier;
 
-/// Whatever is produced every way of reading gives back, however well it compresses.
+/// Tests that every read API returns the produced records with every codec, however high the
+/// compression ratio.
 @Timeout(120)
 class CompressibleRecordsTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-    /// A batch of this record alone is as large as a batch may be.
+    /// The size of a value that fills a batch of the maximum size.
     private static final int LARGEST_VALUE_BYTES = ProducerConfig.MAX_BATCH_BYTES - 80;
 
     private static TestNode node;
@@ -73,7 +74,7 @@ class CompressibleRecordsTest {
         produce(name, codec, texts);
 
         assertThat(byReader(name, texts.size())).as("a reader").isEqualTo(texts);
-        assertThat(byGroup(name, texts.size())).as("a member of a group").isEqualTo(texts);
+        assertThat(byGroup(name, texts.size())).as("a group member").isEqualTo(texts);
         assertThat(byRead(name, texts.size())).as("Read").isEqualTo(texts);
         assertThat(byConsume(name, texts.size())).as("a Consume stream").isEqualTo(texts);
     }

@@ -33,7 +33,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
-/// Groups for callers that have a stub and a loop.
+/// Tests the `Consume` stream, which lets a plain gRPC stub consume in a group, on three nodes.
 class ConsumeApiTest {
 
     private static ThreeNodeCluster cluster;
@@ -109,7 +109,7 @@ class ConsumeApiTest {
         var first = loop(1, start("pair", "pair").setMaxRecords(1).build());
         var busy = (ConsumeResponse) first.next();
 
-        // When another one joins while the first has deliveries in hand
+        // When a second stream joins while the first has unprocessed deliveries
         var second = loop(2, start("pair", "pair").build());
         var seen = new HashSet<String>();
         first.processed(busy);
@@ -145,7 +145,7 @@ class ConsumeApiTest {
 
         int records = 0;
         while (records < 1_200) {
-            // The stub takes 4 MiB, as every one does by default.
+            // The stub has gRPC's default message limit of 4 MiB.
             var delivery = (ConsumeResponse) loop.next();
             assertThat(delivery.getSerializedSize()).isLessThan(1_100_000);
             records += delivery.getRecordsCount();

@@ -33,8 +33,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/// A group at a stored batch of which a bit has turned: offsets 0 and 1 are sound, 2 to 4 are not,
-/// 5 is.
+/// Tests reads and consumer groups that reach a stored batch with a flipped bit. Offsets 2 to 4 are
+/// corrupt; offsets 0, 1 and 5 are intact.
 @Timeout(60)
 class CorruptBatchTest {
 
@@ -49,7 +49,7 @@ class CorruptBatchTest {
         var topic = client.createTopic("rots", 1);
         client.append(topic, batch("a", "b"));
         client.append(topic, batch("needle", "c", "d"));
-        // A log that is smaller is read whole when it is opened, and refused.
+        // A smaller log would be read completely when it is opened, and rejected as corrupt.
         client.append(topic, batch("e".repeat(20_000)));
         node.restart(() -> flipBitIn("needle", directory.resolve("data")));
     }
@@ -77,7 +77,7 @@ class CorruptBatchTest {
         assertThat(rejection.reason()).isEqualTo(ErrorReason.STORED_BATCH_CORRUPT);
         assertThat(rejection.metadata("offset")).isEqualTo("2");
         assertThat(rejection.metadata("next_offset")).isEqualTo("5");
-        assertThat(rejection.status().getMessage()).contains("rots-0", "read on at 5");
+        assertThat(rejection.status().getMessage()).contains("rots-0", "resume at offset 5");
     }
 
     @Test
@@ -92,7 +92,7 @@ class CorruptBatchTest {
         first.processed(delivery);
         assertThat(first.next()).isEqualTo(ErrorReason.STORED_BATCH_CORRUPT);
         assertThat(new TestConsumeStream(node.channel(), start.build()).next())
-                .as("nothing comes twice, and nothing was skipped")
+                .as("no record is redelivered or skipped")
                 .isEqualTo(ErrorReason.STORED_BATCH_CORRUPT);
 
         var skipping = new TestConsumeStream(node.channel(), start.setSkipCorrupt(true).build());
@@ -138,6 +138,6 @@ class CorruptBatchTest {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        throw new AssertionError("no file holds " + List.of(value));
+        throw new AssertionError("no file contains " + List.of(value));
     }
 }

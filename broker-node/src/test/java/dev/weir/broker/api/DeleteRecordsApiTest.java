@@ -37,7 +37,7 @@ import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/// Records that somebody had deleted, as clients of three real nodes see them.
+/// Tests `DeleteRecords` and its effect on reads, through the gRPC API of three nodes.
 class DeleteRecordsApiTest {
 
     @TempDir private static Path directory;
@@ -59,7 +59,7 @@ class DeleteRecordsApiTest {
         return new TestApiClient(cluster.channel(node));
     }
 
-    /// A topic on all nodes, with five records in two batches.
+    /// Creates a topic with three replicas and appends five records in two batches.
     private static TopicRef filled(String name, String policy) {
         client(1)
                 .admin()
@@ -229,7 +229,7 @@ class DeleteRecordsApiTest {
         assertRejected(
                 ErrorReason.INVALID_REQUEST, RecordsToDelete.newBuilder().setTopic(topic).build());
         assertRejected(ErrorReason.INVALID_REQUEST, before(topic, StartPosition.newBuilder()));
-        // Microseconds, and the wrong year.
+        // A timestamp in microseconds, and one that is a year ahead.
         for (long timeMs : new long[] {nowMs * 1_000, nowMs + 365L * 86_400_000}) {
             assertRejected(
                     ErrorReason.INVALID_REQUEST,
@@ -237,7 +237,7 @@ class DeleteRecordsApiTest {
         }
 
         assertThat(earliest(1, topic)).isZero();
-        // The caller's clock may be a little ahead.
+        // The caller's clock may be slightly ahead.
         var now = StartPosition.newBuilder().setTimestampMs(nowMs + 5_000);
         assertThat(delete(1, before(topic, now)).getLogStartOffset()).isEqualTo(5);
     }
@@ -254,7 +254,7 @@ class DeleteRecordsApiTest {
     @Test
     @Timeout(120)
     void deletionSurvivesLeaderChangeAndRestart() {
-        // given: a replica that is away while records are deleted, and is the next to lead
+        // given: a replica that is offline during the deletion and is next in line for leadership
         var topic = filled("gone", "delete");
         var replicas = describe(1, topic).getReplicasList();
         int offline = replicas.get(1);

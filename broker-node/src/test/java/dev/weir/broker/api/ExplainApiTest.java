@@ -43,7 +43,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// What a node says when it is asked why.
+/// Tests the findings that the gRPC explain service of a single node returns for partitions and
+/// records.
 @Timeout(60)
 public class ExplainApiTest {
 
@@ -189,7 +190,7 @@ public class ExplainApiTest {
         for (var code : dev.weir.broker.explain.core.FindingCode.values()) {
             assertThat(FindingCode.valueOf("FINDING_CODE_" + code)).isNotNull();
         }
-        // And UNSPECIFIED, and UNRECOGNIZED.
+        // The proto enum also has UNSPECIFIED and UNRECOGNIZED.
         assertThat(FindingCode.values())
                 .hasSize(dev.weir.broker.explain.core.FindingCode.values().length + 2);
     }
@@ -209,7 +210,7 @@ public class ExplainApiTest {
                                 .build());
     }
 
-    /// The next flush of a log, and all that the disk is asked after it, wait for `goesOn`.
+    /// Blocks the next log flush, and all disk operations after it, until `resume` is counted down.
     private static void hangOnFlush(SimulatedDisk disk, CountDownLatch resume) {
         disk.inject(
                 operation -> {

@@ -24,14 +24,15 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 
-/// Three real nodes, of which one is stopped: whichever of the others is asked, it says why.
+/// Stops one of three nodes and tests that both remaining nodes explain the consequences.
 class ExplainFromAnyNodeTest {
 
     @Test
     @Timeout(120)
     void anyNodeExplainsStoppedReplicaAndUncommittedRecord(@TempDir Path directory) {
         try (var cluster = ThreeNodeCluster.start(directory, Map.of())) {
-            // Given: a topic that needs all three, and one that each node has a partition of.
+            // Given: a topic that needs all three replicas in sync, and a topic with a single
+            // replica.
             var topic = create(cluster, "all", 3);
             var alone = create(cluster, "alone", 1);
             int lost = partition(cluster.channel(1), alone).getPartition().getLeader();
@@ -58,7 +59,7 @@ class ExplainFromAnyNodeTest {
                 assertThat(explained.getFindingsList())
                         .allSatisfy(f -> assertThat(f.getNodesList()).containsExactly(lost));
                 assertThat(explained.getNodeId())
-                        .as("the leader judges")
+                        .as("the leader produces the findings")
                         .isEqualTo(explained.getPartition().getLeader());
 
                 var waiting = record(channel, topic, 0);

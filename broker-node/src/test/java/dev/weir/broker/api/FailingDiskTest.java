@@ -49,7 +49,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/// What clients of a real node hear while its disk fails, hangs or rots.
+/// Tests the responses that gRPC clients get from a node whose simulated disk fails, hangs or
+/// corrupts data.
 class FailingDiskTest {
 
     private static final long TIMEOUT_SECONDS = 20;
@@ -170,7 +171,9 @@ class FailingDiskTest {
     private static void await(BooleanSupplier condition) {
         long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
         while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime()).as("in time").isLessThan(deadlineNs);
+            assertThat(System.nanoTime())
+                    .as("time at which the condition was still false")
+                    .isLessThan(deadlineNs);
             LockSupport.parkNanos(20_000_000);
         }
     }
@@ -231,7 +234,7 @@ class FailingDiskTest {
             var client = new TestApiClient(node.channel());
             var topic = TestApiClient.topic("opens");
             CompletableFuture<?> created;
-            // Every call of the disk waits for its monitor.
+            // Holding the disk's monitor blocks every disk operation.
             synchronized (disk) {
                 created = CompletableFuture.runAsync(() -> client.createTopic("opens", 1));
 
@@ -254,7 +257,7 @@ class FailingDiskTest {
                 return rejection;
             }
         }
-        throw new AssertionError("no topic " + topic.getName());
+        throw new AssertionError("topic " + topic.getName() + " was not created in time");
     }
 
     @Test
@@ -309,7 +312,8 @@ class FailingDiskTest {
         return operation.path().toString().endsWith(".log");
     }
 
-    /// A log whose sidecar is gone is not open before that is written anew.
+    /// Deletes the sidecar files and blocks the next operation on one. A log cannot finish opening
+    /// until its missing sidecar has been rebuilt.
     private void hangOnNextSidecar() {
         for (var log : files(disk, directory.toAbsolutePath().resolve("data"))) {
             disk.delete(Path.of(log.toString().replace(".log", ".sidecar")));
@@ -321,7 +325,8 @@ class FailingDiskTest {
         return operation.kind() == DiskOperation.Kind.FLUSH && isLogOperation(operation);
     }
 
-    /// The first such operation, and all behind it, wait for `goesOn`.
+    /// Blocks the first matching disk operation, and all operations after it, until `resume` is
+    /// counted down.
     private void hangAt(Condition condition) {
         disk.inject(
                 operation -> {
@@ -351,7 +356,7 @@ class FailingDiskTest {
                 }
             }
         }
-        throw new AssertionError("no file holds " + value);
+        throw new AssertionError("no file contains " + value);
     }
 
     private static int indexOf(byte[] bytes, byte[] pattern) {

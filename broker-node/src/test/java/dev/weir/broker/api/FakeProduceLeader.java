@@ -31,7 +31,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/// A node that takes forwarded produce streams and does with each request what the test says.
+/// A fake partition leader that accepts forwarded produce streams on an in-process gRPC server. The
+/// test decides the response to each request.
 final class FakeProduceLeader extends ProduceServiceGrpc.ProduceServiceImplBase
         implements AutoCloseable {
 
@@ -46,7 +47,7 @@ final class FakeProduceLeader extends ProduceServiceGrpc.ProduceServiceImplBase
     volatile Metadata headers;
     volatile boolean hasDeadline;
 
-    /// A request, and the way to answer it.
+    /// A received request, with methods to respond to it.
     record ReceivedRequest(
             FakeProduceLeader leader, ProduceRequest request, StreamObserver<ProduceResponse> out) {
 
@@ -99,17 +100,17 @@ final class FakeProduceLeader extends ProduceServiceGrpc.ProduceServiceImplBase
         channel = InProcessChannelBuilder.forName(name).directExecutor().build();
     }
 
-    /// The connection to it.
+    /// Returns the channel to this leader.
     Channel channel() {
         return channel;
     }
 
-    /// The next request.
+    /// Waits for the next request and returns it.
     ReceivedRequest next() {
         try {
             var next = received.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             if (next == null) {
-                throw new AssertionError("no request came");
+                throw new AssertionError("timed out waiting for a request");
             }
             return next;
         } catch (InterruptedException e) {
@@ -117,7 +118,7 @@ final class FakeProduceLeader extends ProduceServiceGrpc.ProduceServiceImplBase
         }
     }
 
-    /// Requests that came and were not looked at.
+    /// Returns the number of received requests that [#next] has not returned yet.
     int waiting() {
         return received.size();
     }
@@ -126,7 +127,7 @@ final class FakeProduceLeader extends ProduceServiceGrpc.ProduceServiceImplBase
         return stored;
     }
 
-    /// How the first stream that ended did: `completed` or `reset`.
+    /// Waits for the first stream to end and returns how it ended: `completed` or `reset`.
     String awaitEnd() {
         return end.orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
     }

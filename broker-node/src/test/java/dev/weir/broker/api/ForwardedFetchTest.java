@@ -50,8 +50,8 @@ import java.util.UUID;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/// What a node does with the subscriptions of a stream that other nodes serve: two fake leaders, a
-/// real wire between, and an image that the test changes.
+/// Tests how a node forwards fetch subscriptions to the partition leader. Two fake leaders run on
+/// in-process gRPC servers, and the test moves leadership between them.
 class ForwardedFetchTest {
 
     private static final int SELF = 9;
@@ -67,7 +67,7 @@ class ForwardedFetchTest {
     private volatile Leadership leadership = new Leadership.Leader(1, 0);
     private FetchForwarder fetches;
 
-    /// A node that takes fetch streams.
+    /// A fake leader that accepts fetch streams.
     private static final class Leader extends FetchServiceGrpc.FetchServiceImplBase {
 
         private final String name = "leader-" + UUID.randomUUID();
@@ -129,7 +129,7 @@ class ForwardedFetchTest {
             try {
                 var next = received.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
                 if (next == null) {
-                    throw new AssertionError("no request came");
+                    throw new AssertionError("timed out waiting for a request");
                 }
                 return next;
             } catch (InterruptedException e) {
@@ -172,12 +172,12 @@ class ForwardedFetchTest {
         }
     }
 
-    /// What the reader heard.
+    /// A response that was passed on to the reader.
     ///
-    /// @param nextOffset where it reads on
+    /// @param nextOffset the subscription's position after the response
     private record Delivery(long nextOffset, int sizeBytes, ReadBounds bounds) {}
 
-    /// The reader's stream.
+    /// Stands in for the client's fetch stream and records what it receives.
     private final class Reader implements FetchForwarder.StreamCallbacks {
 
         final SerialExecutor turns = new SerialExecutor(Runnable::run);
@@ -196,7 +196,7 @@ class ForwardedFetchTest {
 
         @Override
         public void serveLocally(FetchSubscription subscription, Partition replica) {
-            throw new AssertionError("no replica is here");
+            throw new AssertionError("this node has no replica");
         }
 
         @Override
@@ -261,7 +261,7 @@ class ForwardedFetchTest {
 
     private Delivery nextDelivery() throws InterruptedException {
         var next = reader.deliveries.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        assertThat(next).as("something passed on").isNotNull();
+        assertThat(next).as("a delivery to the reader").isNotNull();
         return next;
     }
 
@@ -367,7 +367,8 @@ class ForwardedFetchTest {
         assertThat(reader.deliveries).isEmpty();
         assertThat(budget.usedBytes()).isPositive();
 
-        // The first goes even above the credit; the second waits for more.
+        // The first batch is delivered although it exceeds the credit. The second waits for more
+        // credit.
         reader.execute(() -> reader.credit = 1);
         nextDelivery();
         assertThat(reader.deliveries).isEmpty();

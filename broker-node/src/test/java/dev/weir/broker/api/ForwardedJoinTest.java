@@ -68,8 +68,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
-/// What a node does with a member whose group is coordinated elsewhere: two fake coordinators, a
-/// real wire between, and an image that the test changes.
+/// Tests how a node forwards a member's `Join` stream to the group coordinator. Two fake
+/// coordinators run on in-process gRPC servers, and the test moves leadership between them.
 class ForwardedJoinTest {
 
     private static final int SELF = 9;
@@ -86,7 +86,7 @@ class ForwardedJoinTest {
     private GroupGrpcHandler service;
     private InProcessEndpoint self;
 
-    /// A node that members are forwarded to.
+    /// A fake coordinator that accepts forwarded `Join` streams.
     private static final class Coordinator extends GroupServiceGrpc.GroupServiceImplBase {
 
         final LinkedBlockingQueue<StreamObserver<JoinResponse>> joins = new LinkedBlockingQueue<>();
@@ -126,7 +126,7 @@ class ForwardedJoinTest {
             this(service, false);
         }
 
-        /// @param isInternal whether it is a listener for nodes
+        /// @param isInternal whether the endpoint acts as the inter-node listener
         InProcessEndpoint(BindableService service, boolean isInternal) {
             var name = "join-" + UUID.randomUUID();
             var state = new NodeReadiness();
@@ -242,7 +242,7 @@ class ForwardedJoinTest {
         var rejection = ApiError.of(ErrorReason.NOT_COORDINATOR, "not here").with("epoch", 6);
         one.nextJoin().onError(ApiErrorMapper.toException(rejection));
 
-        // The image stays behind for a while.
+        // The metadata image stays stale for 20 leadership lookups.
         leadershipLookups.drainPermits();
         assertThat(leadershipLookups.tryAcquire(20, TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
         assertThat(one.joins).isEmpty();

@@ -53,8 +53,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// What a node does with the batches of a stream that it does not lead: two fake leaders, a real
-/// wire between, and an image that the test changes.
+/// Tests how a node forwards produced batches to the partition leader. Two fake leaders run on
+/// in-process gRPC servers, and the test moves leadership between them.
 class ForwardedProduceTest {
 
     private static final int SELF = 9;
@@ -68,7 +68,7 @@ class ForwardedProduceTest {
     private volatile Leadership leadership = new Leadership.Leader(1, 0);
     private ProduceSession session;
 
-    /// What the sender hears of one batch.
+    /// Records the outcome of one batch.
     private static final class RecordingListener implements BatchListener {
         final CompletableFuture<ProduceReceipt> receipt = new CompletableFuture<>();
         final CompletableFuture<ApiError> error = new CompletableFuture<>();
@@ -133,7 +133,7 @@ class ForwardedProduceTest {
                 .openSession(TestCallers.client("anna", deadlineMs));
     }
 
-    /// As the sender's request found it: led elsewhere.
+    /// Returns the topic as the request resolved it, with another node as the leader.
     private TopicImage topic() {
         var state =
                 new PartitionState(
@@ -241,7 +241,7 @@ class ForwardedProduceTest {
         var later = new FakeProduceLeader.ReceivedRequest[] {one.next(), one.next(), one.next()};
         leadership = new Leadership.Leader(2, 1);
 
-        // The first comes back while the others are still on their way.
+        // The first batch is rejected while the others are still in flight.
         rejected.reject(notLeader(1));
         listener[0] = sendSequenced(5);
         assertThat(two.waiting()).isZero();

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.util.Map;
 
-/// What members and callers of groups are told when it cannot be done.
+/// Tests the errors that the gRPC group service returns to group members and administrators.
 class GroupApiErrorsTest {
 
     private static TestNode node;

@@ -26,7 +26,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 
-/// Who only asks about groups gets the whole truth, and changes nothing.
+/// Tests that group queries have no side effects, and that they return complete results while
+/// coordinators change.
 @Timeout(120)
 class GroupQueriesTest {
 
@@ -62,13 +63,13 @@ class GroupQueriesTest {
     void listIncludesEveryGroupWhileCoordinatorsChange() {
         try (var cluster = ThreeNodeCluster.start(directory, Map.of());
                 var client = connect(cluster.node(1))) {
-            // Given groups in nearly every partition of their topic
+            // Given groups in nearly every partition of the offsets topic
             var admin = client.admin();
             admin.createTopic(NewTopic.of("t", 1), false);
             var names = IntStream.range(0, 60).mapToObj("group-%02d"::formatted).toList();
             names.forEach(name -> admin.alterGroupOffsets(name, Map.of(PARTITION, 0L)));
 
-            // When two nodes take over what the third one coordinated
+            // When two nodes take over the groups of the third
             var isStopped = new AtomicBoolean();
             var lists =
                     CompletableFuture.supplyAsync(
@@ -89,7 +90,7 @@ class GroupQueriesTest {
             // Then
             assertThat(lists.join()).isPositive();
 
-            // And each is described and deleted by whoever coordinates it now
+            // And each group can be described and deleted through its current coordinator
             assertThat(names)
                     .allSatisfy(
                             name ->

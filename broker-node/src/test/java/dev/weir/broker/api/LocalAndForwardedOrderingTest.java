@@ -56,8 +56,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/// What one sender's batches do when leadership moves between this node and another: a fake replica
-/// here, a fake leader there.
+/// Tests that the batches of one produce session keep their order when leadership moves between
+/// this node and another. The local replica and the remote leader are fakes.
 class LocalAndForwardedOrderingTest {
 
     private static final int SELF = 9;
@@ -85,12 +85,12 @@ class LocalAndForwardedOrderingTest {
             new ProduceService(router, new NodeLeaderLocator(forwarding), RequestMeters.NONE)
                     .openSession(TestCallers.client("anna", RequestContext.NO_DEADLINE));
 
-    /// A replica whose mailbox is the test.
+    /// A replica that queues produce commands for the test to complete.
     private final class FakeReplica implements Partition {
 
         final LinkedBlockingQueue<ReceivedCommand> received = new LinkedBlockingQueue<>();
 
-        /// The newest leadership of its own of which it has heard.
+        /// The latest epoch in which the replica has been notified that it is the leader.
         volatile int epoch;
 
         ReceivedCommand next() throws InterruptedException {
@@ -176,7 +176,8 @@ class LocalAndForwardedOrderingTest {
 
     @Test
     void lateLocalResponseDoesNotCompleteRemoteAttempt() throws Exception {
-        // given: forwarded, led here by now, silence, and sent to a newer leader
+        // given: a batch that is forwarded, retried locally without a response, and then forwarded
+        // to a newer leader
         image = imageLedBy(OTHER, 0);
         produce("a");
         other.next().reject(ApiError.of(ErrorReason.NOT_LEADER, "not here").with("epoch", 1));
@@ -212,7 +213,7 @@ class LocalAndForwardedOrderingTest {
                         new PartitionCreated(partition.topicId(), 0, state)));
     }
 
-    /// With a sequence: it may be sent again when nobody answers.
+    /// Sends a batch with a sequence number, so that it can be retried if there is no response.
     private void produce(String value) {
         var topic = image.topics().topic(partition.topicId()).orElseThrow();
         long deadlineMs = StreamTimer.nowMs() + 30_000;
@@ -250,7 +251,7 @@ class LocalAndForwardedOrderingTest {
         produce("third");
         assertThat(other.waiting()).isZero();
 
-        // The replica hears of the new leader only now.
+        // The replica learns of the new leader only now.
         replica.next().respond(notLeader(OTHER, 1));
         replica.next().respond(notLeader(OTHER, 1));
 

@@ -99,7 +99,8 @@ class MaxCompactionLagTest {
         client.admin().alterTopic(topic, new TopicChange(0, configs, List.of()), false);
     }
 
-    /// Counts the segment files of all nodes that contain `text`; -1 if one was just replaced.
+    /// Counts the segment files of all nodes that contain `text`. Returns -1 if a file was replaced
+    /// during the scan.
     private static long segmentsContaining(String text) {
         try (var files = Files.walk(directory)) {
             long count = 0;

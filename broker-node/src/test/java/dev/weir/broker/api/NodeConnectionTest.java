@@ -26,13 +26,14 @@ import java.util.UUID;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/// The connection between two nodes, which the calls of many clients share.
+/// Tests that many canceled calls do not close an inter-node connection, which the forwarded calls
+/// of many clients share.
 class NodeConnectionTest {
 
     private static final long TIMEOUT_SECONDS = 20;
     private static final int CANCELED_CALLS = 250;
 
-    /// A stream that hears whether the node serves, and remembers it.
+    /// A gRPC health watch that records the statuses it receives.
     private static final class Watch implements StreamObserver<HealthCheckResponse> {
 
         private final LinkedBlockingQueue<Object> received = new LinkedBlockingQueue<>();

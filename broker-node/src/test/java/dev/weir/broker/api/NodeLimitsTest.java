@@ -32,6 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.util.Map;
 
+/// Tests how a node handles idle gRPC streams, oversized messages and streams that are open at
+/// shutdown.
 class NodeLimitsTest {
 
     @Test

@@ -35,7 +35,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
-/// Three real nodes, each in a rack of its own, and a reader in the rack of a follower.
+/// Tests reading from a follower in the reader's rack, on three nodes in three racks.
 class RackAwareReadTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -63,7 +63,8 @@ class RackAwareReadTest {
         cluster.close();
     }
 
-    /// A topic of one partition, and who leads it.
+    /// Creates a topic with one partition, waits until all three replicas are in sync, and returns
+    /// the leader's id.
     private static int createTopic(String topic) throws InterruptedException {
         client.admin().createTopic(new NewTopic(topic, 1, 3, Map.of()), false);
         while (true) {
@@ -106,7 +107,7 @@ class RackAwareReadTest {
         return IntStream.range(from, to).mapToObj(String::valueOf).toList();
     }
 
-    /// Bytes of batches that a node has sent to readers.
+    /// Returns the number of batch bytes that a node has sent to readers.
     private static double sentBytes(int node) {
         return cluster.node(node)
                 .scrapeMetrics()

@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
+/// Tests the unary gRPC calls `Append`, `Read` and `ListOffsets` on a single node.
 class ReadApiTest {
 
     @TempDir private static Path directory;
@@ -86,7 +87,8 @@ class ReadApiTest {
         assertThat(read.get(2).hasValue()).isFalse();
     }
 
-    /// gRPC's own compression, a setting of every library, beside that of the records.
+    /// gRPC's message compression, which every gRPC library offers, is independent of record
+    /// compression.
     @Test
     void acceptsGrpcMessageCompression() {
         var topic = client.createTopic("compressed-messages", 1);
@@ -193,7 +195,7 @@ class ReadApiTest {
     @Test
     void rejectsBatchesThatDecompressAboveLimits() {
         var topic = client.createTopic("bomb", 1);
-        // Each is a few kilobytes.
+        // Each batch compresses to a few kilobytes.
         var large =
                 TestApiClient.builder(dev.weir.record.Compression.ZSTD, "\0".repeat(5 << 20))
                         .build();

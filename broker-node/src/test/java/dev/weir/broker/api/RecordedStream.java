@@ -9,10 +9,11 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/// One bidirectional stream as a test sees it: what is sent, and what came, in order.
+/// The client side of a gRPC stream in a test. It sends requests and queues the responses in order
+/// for blocking reads.
 ///
-/// @param <Q> what is sent
-/// @param <A> what comes
+/// @param <Q> the request type
+/// @param <A> the response type
 public final class RecordedStream<Q, A> implements ClientResponseObserver<Q, A> {
 
     private static final long TIMEOUT_SECONDS = 20;
@@ -35,7 +36,7 @@ public final class RecordedStream<Q, A> implements ClientResponseObserver<Q, A> 
         return open(method, true);
     }
 
-    /// A stream whose answers are taken only when [#read] asks for them.
+    /// Opens a stream that receives responses only when [#read] requests them.
     public static <Q, A> RecordedStream<Q, A> openWithoutReading(
             Function<StreamObserver<A>, StreamObserver<Q>> method) {
         return open(method, false);
@@ -56,12 +57,12 @@ public final class RecordedStream<Q, A> implements ClientResponseObserver<Q, A> 
         out.onCompleted();
     }
 
-    /// Takes so many further answers.
+    /// Requests `count` more responses from the transport.
     public void read(int count) {
         call.request(count);
     }
 
-    /// The next answer.
+    /// Waits for the next response and returns it. Fails if the stream ends instead.
     @SuppressWarnings("unchecked")
     public A next() {
         var next = poll();
@@ -71,7 +72,7 @@ public final class RecordedStream<Q, A> implements ClientResponseObserver<Q, A> 
         return (A) next;
     }
 
-    /// The error that the stream ends with; answers before it are passed over.
+    /// Waits for the stream to fail and returns the error. Responses before it are discarded.
     public Throwable error() {
         for (var next = poll(); ; next = poll()) {
             if (next instanceof Throwable error) {
@@ -83,15 +84,15 @@ public final class RecordedStream<Q, A> implements ClientResponseObserver<Q, A> 
         }
     }
 
-    /// Waits for the stream's good end.
+    /// Waits for the stream to complete normally. Fails if a response or an error arrives first.
     public void awaitCompletion() {
         var next = poll();
         if (next != End.COMPLETED) {
-            throw new AssertionError("not the end: " + next);
+            throw new AssertionError("expected the stream to complete, but received " + next);
         }
     }
 
-    /// Answers that came and were not taken.
+    /// Returns the number of queued responses.
     int waiting() {
         return received.size();
     }
@@ -100,7 +101,7 @@ public final class RecordedStream<Q, A> implements ClientResponseObserver<Q, A> 
         try {
             var next = received.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             if (next == null) {
-                throw new AssertionError("nothing came for " + TIMEOUT_SECONDS + " s");
+                throw new AssertionError("nothing was received for " + TIMEOUT_SECONDS + " s");
             }
             return next;
         } catch (InterruptedException e) {

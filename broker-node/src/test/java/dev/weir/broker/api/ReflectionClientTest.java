@@ -34,7 +34,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// A client that knows nothing but the address: it asks the node what there is, and speaks JSON.
+/// Tests a client without generated code, which discovers the API through gRPC server reflection
+/// and builds its requests from JSON.
 class ReflectionClientTest {
 
     @Test

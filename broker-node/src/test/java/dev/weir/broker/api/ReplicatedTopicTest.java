@@ -24,7 +24,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 
-/// Three real nodes, and a topic that all of them have.
+/// Tests that a topic with three replicas is replicated and stays readable and writable during a
+/// rolling restart.
 class ReplicatedTopicTest {
 
     private static final int PARTITIONS = 3;
@@ -37,14 +38,15 @@ class ReplicatedTopicTest {
         try (var cluster = ThreeNodeCluster.start(directory, Map.of())) {
             create(cluster);
             produce(cluster, 1, 0);
-            // Each node follows two and is followed by two, on the lane of the replicas in sync.
+            // Each node has an in-sync lane to each of its two leaders and each of its two
+            // followers.
             for (var node = 1; node <= 3; node++) {
                 int each = node;
                 await(
-                        "four streams",
+                        "four replication streams are open",
                         () -> metric(cluster, each, "weir_replication_open_links") == 4);
                 await(
-                        "everything is written",
+                        "all replicated batches are written",
                         () -> metric(cluster, each, "weir_replication_budget_used_bytes") == 0);
                 assertThat(metric(cluster, node, "weir_replication_sent_bytes_total")).isPositive();
                 assertThat(metric(cluster, node, "weir_replication_received_bytes_total"))
@@ -56,7 +58,7 @@ class ReplicatedTopicTest {
                 int other = round % 3 + 1;
                 cluster.stop(stopped);
                 await(
-                        "the others are the in-sync set",
+                        "the stopped node is neither a leader nor in an ISR",
                         () ->
                                 describe(cluster, other).stream()
                                         .noneMatch(
@@ -68,7 +70,7 @@ class ReplicatedTopicTest {
                 assertReadable(cluster, other, round + 1);
                 cluster.start(stopped);
                 await(
-                        "all are in sync",
+                        "all replicas are in sync",
                         () ->
                                 describe(cluster, other).stream()
                                         .allMatch(p -> p.getIsrCount() == 3));
@@ -150,7 +152,7 @@ class ReplicatedTopicTest {
         long deadlineNs = System.nanoTime() + 60_000_000_000L;
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() > deadlineNs) {
-                throw new AssertionError("not in 60 s: " + description);
+                throw new AssertionError("timed out after 60 s waiting until " + description);
             }
             LockSupport.parkNanos(20_000_000);
         }

@@ -47,8 +47,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-/// Three real nodes; every partition has one replica, and whoever is asked for it is one of the
-/// other two.
+/// Tests request forwarding on three nodes. Each partition has one replica, and requests are sent
+/// to a node that does not host it.
 class RequestForwardingTest {
 
     private static final int PARTITIONS = 3;
@@ -58,7 +58,7 @@ class RequestForwardingTest {
     private static ThreeNodeCluster cluster;
     private static TopicRef topic;
 
-    /// A partition, and a node that does not lead it.
+    /// A partition, its leader, and a client of another node.
     private record RemotePartition(int partition, int leader, TestApiClient nonLeader) {}
 
     @BeforeAll
@@ -423,7 +423,8 @@ class RequestForwardingTest {
                                         .setStart(StartPosition.newBuilder().setEarliest(true)))
                         .build());
         assertThat(stream.next().hasStartOffset()).isTrue();
-        // The stream's answers are in order: were something pushed before, it would come first.
+        // Responses are ordered, so a batch pushed without credit would arrive before the response
+        // to this request.
         stream.send(subscribeTo(2, 99));
         assertThat(stream.next().getSubscriptionId()).isEqualTo(2);
 

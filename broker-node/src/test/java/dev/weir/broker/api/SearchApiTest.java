@@ -32,7 +32,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
 
-/// Records found backwards: all of them, each once, in order.
+/// Tests the `Search` call, which scans a partition from the newest record to the oldest. It must
+/// return every match exactly once and in that order.
 class SearchApiTest {
 
     private static final int RECORDS = 5_000;
@@ -83,7 +84,7 @@ class SearchApiTest {
                 .setFilter(filter);
     }
 
-    /// Goes on until the log begins.
+    /// Repeats the search until it ends, and returns all matches.
     private static List<FoundRecord> all(SearchRequest.Builder request) {
         var found = new ArrayList<FoundRecord>();
         while (true) {

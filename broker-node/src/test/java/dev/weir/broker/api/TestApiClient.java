@@ -42,7 +42,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/// Calls of the public API, and what their errors say.
+/// Provides blocking stubs for the public gRPC API, builders for test batches, and helpers that
+/// parse and validate errors.
 public record TestApiClient(Channel channel) {
 
     private static final long TIMEOUT_SECONDS = 20;
@@ -91,7 +92,8 @@ public record TestApiClient(Channel channel) {
                 .getReceipts(0);
     }
 
-    /// An answer may end before the log does; it says where to go on.
+    /// Reads partition 0 from the log start offset to the high watermark, with as many calls as
+    /// needed.
     public ReadResponse readAll(TopicRef topic) {
         var all = ReadResponse.newBuilder();
         var start = StartPosition.newBuilder().setEarliest(true);
@@ -143,7 +145,7 @@ public record TestApiClient(Channel channel) {
         return builder;
     }
 
-    /// What a refused call says; fails if it is not refused.
+    /// Runs a call and returns its error. Fails if the call succeeds.
     public static Rejection rejection(ThrowingCallable call) {
         Throwable thrown = null;
         try {
@@ -156,9 +158,9 @@ public record TestApiClient(Channel channel) {
     }
 
     /// Returns the error that a node sends shortly before the deadline of `call`. The call is
-    /// repeated only if it expired while this JVM was paused, because no margin covers every pause.
+    /// retried only if it expired while this JVM was paused, because no margin covers every pause.
     ///
-    /// @param call sets a new deadline each time
+    /// @param call must set a new deadline on each run
     public static Rejection rejectionBeforeDeadline(ThrowingCallable call) {
         for (int attempt = 1; ; attempt++) {
             var thrown = catchThrowable(call);
@@ -203,7 +205,7 @@ public record TestApiClient(Channel channel) {
         return null;
     }
 
-    /// An error as a program sees it.
+    /// A parsed API error.
     public record Rejection(ErrorReason reason, Status status, ErrorInfo info) {
 
         public String metadata(String name) {

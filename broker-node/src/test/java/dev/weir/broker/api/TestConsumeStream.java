@@ -19,8 +19,8 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/// A `Consume` stream as a program has it. Reads what comes; says that it is processed when it is
-/// told to.
+/// The client side of a `Consume` stream in a test. It queues deliveries and acknowledges one only
+/// when the test calls [#processed].
 final class TestConsumeStream implements StreamObserver<ConsumeResponse> {
 
     final BlockingQueue<Object> received = new LinkedBlockingQueue<>();
@@ -57,7 +57,7 @@ final class TestConsumeStream implements StreamObserver<ConsumeResponse> {
         requests.onNext(ConsumeRequest.newBuilder().setProcessed(delivery.getDeliveryId()).build());
     }
 
-    /// Takes deliveries until so many different values were seen.
+    /// Receives and acknowledges deliveries until at least `count` distinct values have arrived.
     Set<String> values(int count) throws InterruptedException {
         var values = new HashSet<String>();
         while (values.size() < count) {

@@ -26,19 +26,21 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
-/// A member of a group by the plain stub.
+/// A consumer group member for tests that uses the `Join` stream through the plain gRPC stub.
 public final class TestGroupMember implements StreamObserver<JoinResponse> {
 
     private final BlockingQueue<Object> received = new LinkedBlockingQueue<>();
     private final boolean acknowledges;
     private final StreamObserver<JoinRequest> requests;
 
-    /// Joins, and acknowledges whatever it is told.
+    /// Joins a group and acknowledges every assignment.
     public TestGroupMember(Channel channel, MemberJoin membership) {
         this(channel, membership, true);
     }
 
-    /// @param acknowledges whether it acknowledges
+    /// Joins a group.
+    ///
+    /// @param acknowledges whether assignments are acknowledged
     public TestGroupMember(Channel channel, MemberJoin membership, boolean acknowledges) {
         this.acknowledges = acknowledges;
         requests = GroupServiceGrpc.newStub(channel).join(this);
@@ -78,7 +80,7 @@ public final class TestGroupMember implements StreamObserver<JoinResponse> {
         received.add("completed");
     }
 
-    /// The next assignment with so many partitions.
+    /// Waits for the next assignment with `count` partitions.
     public Assignment awaitPartitions(int count) {
         return await(
                 Assignment.class, assignment -> assignment.getPartitionsCount() == count, count);
@@ -88,7 +90,7 @@ public final class TestGroupMember implements StreamObserver<JoinResponse> {
         return awaitRejection().reason();
     }
 
-    /// An error with all that it says.
+    /// Waits for the stream to fail and returns the full error.
     ApiError awaitRejection() {
         return await(ApiError.class, _ -> true, "an error");
     }
@@ -102,7 +104,7 @@ public final class TestGroupMember implements StreamObserver<JoinResponse> {
             while (true) {
                 var next = received.poll(20, TimeUnit.SECONDS);
                 if (next == null) {
-                    throw new AssertionError("never heard " + description);
+                    throw new AssertionError("timed out waiting for " + description);
                 }
                 if (type.isInstance(next) && condition.test(type.cast(next))) {
                     return type.cast(next);
@@ -131,7 +133,9 @@ public final class TestGroupMember implements StreamObserver<JoinResponse> {
                                                         .setOffset(offset)))
                         .build());
         return await(
-                CommitResult.class, response -> response.getRequestId() == offset, "an answer");
+                CommitResult.class,
+                response -> response.getRequestId() == offset,
+                "a commit result");
     }
 
     public void leave() {
@@ -139,7 +143,7 @@ public final class TestGroupMember implements StreamObserver<JoinResponse> {
         requests.onCompleted();
     }
 
-    /// The stream breaks.
+    /// Cancels the stream without leaving the group.
     void breakStream() {
         requests.onError(new IllegalStateException("gone"));
     }

@@ -32,7 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 
-/// Topics keep what they are told to keep, as a client sees it.
+/// Tests retention and compaction through the gRPC API of a single node.
 class TopicRetentionApiTest {
 
     private static final int KEYS = 3;
@@ -124,7 +124,7 @@ class TopicRetentionApiTest {
                     .containsExactly(57L, 58L, 59L);
             assertThat(remaining.getLast().getValue().byteAt(0)).isEqualTo((byte) 59);
             assertThat(rejection(() -> client.admin().deleteRecords(allOf(topic))).reason())
-                    .as("a key's last record goes by a record without a value only")
+                    .as("only a tombstone may delete a key's last record")
                     .isEqualTo(ErrorReason.POLICY_VIOLATION);
             node.restart();
             assertThat(all(new TestApiClient(node.channel()), topic)).endsWith(remaining.getLast());

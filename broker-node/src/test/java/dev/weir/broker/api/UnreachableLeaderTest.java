@@ -56,7 +56,8 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/// A node whose metadata name a leader that it does not reach, and no controller.
+/// Tests the explain service of a node that has no controller and cannot reach the leader named in
+/// its metadata.
 class UnreachableLeaderTest {
 
     private static final int SELF = 1;

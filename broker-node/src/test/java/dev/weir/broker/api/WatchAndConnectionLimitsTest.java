@@ -31,9 +31,10 @@ import java.util.Map;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
+/// Tests a node's limits on connections, on metadata watches, and on how far a watch may lag.
 class WatchAndConnectionLimitsTest {
 
-    /// More than a watch's queue and all buffers on its way hold.
+    /// More changes than fit into a watch's queue and all transport buffers.
     private static final int CHANGES = 2_500;
 
     private static final int CHANGES_AT_A_TIME = 64;
@@ -130,7 +131,7 @@ class WatchAndConnectionLimitsTest {
         return new NoOpObserver();
     }
 
-    /// Gives its place back when a change is answered.
+    /// Releases a permit when a change completes.
     private record PermitReleasingObserver(Semaphore permits)
             implements StreamObserver<AlterConfigsResponse> {
 
@@ -148,7 +149,7 @@ class WatchAndConnectionLimitsTest {
         }
     }
 
-    /// A call that sends nothing more.
+    /// A placeholder request observer for a call that sends only one request.
     private record NoOpObserver() implements StreamObserver<WatchMetadataRequest> {
 
         @Override

@@ -15,9 +15,11 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.Set;
 
+/// Checks in the bytecode that every broker configuration key is read outside the configuration
+/// package.
 class ConfigKeyUsageTest {
 
-    /// Keys that are conditions on the others: the configuration is refused when they do not hold.
+    /// Keys that only control the validation of other keys.
     private static final Set<String> CHECKED_ONLY = Set.of("INSECURE_LISTENERS");
 
     private static final JavaClasses WEIR =
@@ -43,7 +45,8 @@ class ConfigKeyUsageTest {
         return key.getAccessesToSelf().stream().anyMatch(ConfigKeyUsageTest::leadsOutside);
     }
 
-    /// Read outside of the configuration, or by one of its accessors that is called from outside.
+    /// Returns whether the key is read outside the configuration package, either directly or
+    /// through an accessor.
     private static boolean leadsOutside(JavaAccess<?> read) {
         if (isOutside(read.getOriginOwner())) {
             return true;

@@ -13,12 +13,13 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/// What holds for every file of the pages, without a browser.
+/// Checks the console's static files without a browser, for total size, unsafe JavaScript, absolute
+/// URLs and unresolved imports.
 class ConsoleAssetsTest {
 
     private static final Path PAGES = Path.of("src/main/resources/console");
 
-    /// Taken as they are; their licences lie in `licences.txt`.
+    /// Unmodified third-party files. Their licences are in `licences.txt`.
     private static final Set<String> THIRD_PARTY = Set.of("preact.js", "uplot.js", "uplot.css");
 
     private static final long MAX_BYTES = 300_000;
@@ -89,7 +90,7 @@ class ConsoleAssetsTest {
                         assertThat(files).as(name).containsKey(module);
                         for (var each : found.group(1).split(",")) {
                             assertThat(files.get(module))
-                                    .as("%s takes %s from %s", name, each, module)
+                                    .as("%s imports %s from %s", name, each, module)
                                     .containsPattern("export[^\n]*\\b" + each.strip() + "\\b");
                         }
                     }

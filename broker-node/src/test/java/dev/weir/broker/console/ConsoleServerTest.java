@@ -29,7 +29,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// The console's door as browsers, `curl` and the pages of strangers meet it.
+/// Tests the console's HTTP server with requests from browsers, from tools such as `curl`, and from
+/// malicious web sites.
 class ConsoleServerTest {
 
     private static TestNode node;
@@ -91,7 +92,8 @@ class ConsoleServerTest {
                         .POST(HttpRequest.BodyPublishers.ofString(json)));
     }
 
-    /// A request as it goes over the wire, for headers that no well-behaved client sends.
+    /// Sends a raw request and returns the start of the status line. This allows headers that an
+    /// HTTP client would not send.
     private static String raw(String request) throws IOException {
         return raw(port, request);
     }
@@ -145,7 +147,7 @@ class ConsoleServerTest {
                         .body();
 
         assertThat(changes)
-                .contains("made orders, 2 partitions")
+                .contains("created topic orders, 2 partitions")
                 .contains("\"host\":\"127.0.0.1\"", "\"protocol\":\"console\"");
     }
 
@@ -156,8 +158,8 @@ class ConsoleServerTest {
                 "MetadataService/DescribeTopic|{'topic':{'name':'none'}}|404|UNKNOWN_TOPIC_OR_PARTITION",
                 "MetadataService/DescribeTopic|{'topic':|400|INVALID_REQUEST",
                 "MetadataService/ListTopics|{'nonsense':1}|400|nonsense",
-                "MetadataService/Nothing|{}|501|there is no call",
-                "MetadataService/WatchMetadata|{}|501|there is no call",
+                "MetadataService/Nothing|{}|501|unknown method",
+                "MetadataService/WatchMetadata|{}|501|unknown method",
             })
     void errorResponseHasStatusAndReason(String call, String json, int status, String reason) {
         var response = post("weir.v1." + call, json.replace('\'', '"'));
@@ -250,7 +252,7 @@ class ConsoleServerTest {
 
             var found = events.next("records");
 
-            // "refused-1", and nothing of the other one.
+            // The Base64 encodings of "refused-1" and "paid".
             assertThat(found.data()).contains("cmVmdXNlZC0x").doesNotContain("cGFpZA==");
             eventId = found.id();
         }

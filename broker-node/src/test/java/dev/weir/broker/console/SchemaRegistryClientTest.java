@@ -18,7 +18,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/// Against a server that answers as registries do.
+/// Tests [SchemaRegistryClient] against a stub HTTP server that responds like a Confluent schema
+/// registry.
 class SchemaRegistryClientTest {
 
     private final List<String> requests = new CopyOnWriteArrayList<>();
@@ -105,7 +106,8 @@ class SchemaRegistryClientTest {
         assertThat(missing.status()).isEqualTo(404);
         assertThat(missing.body().toStringUtf8()).contains("127.0.0.1 has no schema 9");
         assertThat(unreachable.status()).isEqualTo(503);
-        assertThat(unreachable.body().toStringUtf8()).contains("no schema from 127.0.0.1");
+        assertThat(unreachable.body().toStringUtf8())
+                .contains("cannot fetch the schema from 127.0.0.1");
         assertThat(unconfigured.body().toStringUtf8()).contains("schema.registry.url");
         assertThat(unreachable.body().toStringUtf8()).doesNotContain("p%40ss", "p@ss");
     }

@@ -17,7 +17,7 @@ final class ServerSentEventReader implements AutoCloseable {
     private final BufferedReader lines;
     private String lastId = "";
 
-    /// One event.
+    /// A server-sent event.
     record Event(String name, String id, String data) {}
 
     ServerSentEventReader(URI address) {
@@ -56,7 +56,7 @@ final class ServerSentEventReader implements AutoCloseable {
         }
     }
 
-    /// The next one of this name; others are passed over.
+    /// Returns the next event with this name, discarding other events.
     Event next(String name) {
         var event = next();
         while (!event.name.equals(name)) {

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 
 import java.net.InetSocketAddress;
 
+/// Tests that a slow DNS lookup does not block the event loop that started it.
 class NonBlockingResolverGroupTest {
 
     @Test

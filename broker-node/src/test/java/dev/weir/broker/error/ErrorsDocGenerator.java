@@ -3,7 +3,7 @@ package dev.weir.broker.error;
 
 import dev.weir.broker.net.StatusCodes;
 
-/// `docs/errors.md`, written from [ErrorReason] and [StatusCodes].
+/// Generates `docs/reference/errors.md` from [ErrorReason] and [StatusCodes].
 final class ErrorsDocGenerator {
 
     private ErrorsDocGenerator() {}
@@ -14,33 +14,55 @@ final class ErrorsDocGenerator {
                 """
                 # Errors
 
-                Generated from the code (`ErrorReason`); a test compares it. Every refusal is a `google.rpc.Status`: a gRPC code,
-                one line for people that names cause and cure, and details for programs.
+                This page lists the errors of Weir's gRPC API, what to do about each, and whether a client can retry. It is generated
+                from `ErrorReason` in the code, and a test keeps it up to date.
 
-                - `ErrorInfo{domain: "weir", reason, metadata}` always. Go by `reason`; by the code where you do not know it.
-                - `RetryInfo{retry_delay}` where the same call may succeed later: wait at least so long.
-                - `BadRequest{field_violations}` for fields, `QuotaFailure{violations}` for limits.
+                ## Error format
 
-                The reason also stands in the call's trailing metadata as `weir-reason`, plain text that needs no message classes, and
-                the delay as `weir-retry-after-ms`:
+                Every error is a `google.rpc.Status`. It has a gRPC status code, a one-line message that states the cause and the
+                remedy, and these machine-readable details:
+
+                - `ErrorInfo{domain: "weir", reason, metadata}` is always present. Handle an error by its `reason`. If your application
+                  does not recognize the reason, use the status code.
+                - `RetryInfo{retry_delay}` is present if the same call may succeed later. Wait at least this long before you retry.
+                - `BadRequest{field_violations}` names the invalid fields of a request.
+                - `QuotaFailure{violations}` names the limits that a request exceeded.
+
+                A failed call also has the reason in its `weir-reason` trailer, and any retry delay in its `weir-retry-after-ms`
+                trailer. Both are plain text, so you can read them without the `google.rpc` message classes:
 
                 ```
                 Python   dict(error.trailing_metadata() or ()).get("weir-reason")
                 Node     error.metadata.get("weir-reason")[0]
-                Go       trailer.Get("weir-reason")            // of grpc.Trailer(&trailer), given with the call
+                Go       trailer.Get("weir-reason")            // pass grpc.Trailer(&trailer) as a call option
                 Java     Status.trailersFromThrowable(e).get(Metadata.Key.of("weir-reason", Metadata.ASCII_STRING_MARSHALLER))
                 ```
 
-                A call ends with such a status. On a stream, a request's error is in its answer (`ProduceResponse.error`,
-                `FetchResponse.error`) and the stream goes on; only `IDLE_STREAM`, `NODE_STOPPING`, `NODE_NOT_READY` and an
-                `INVALID_REQUEST` that cannot be given to one request end the stream itself.
+                ## Errors on streams
 
-                "Retry" says what a program may do without a person. `OUTCOME_UNKNOWN` and a call that broke without an answer are
-                the two cases in which something may have been stored all the same: with a sequence (see `docs/protocol.md`) the
-                retry is answered with the first result, without one the records may be there twice. A connection that is refused or breaks
-                gives gRPC's own `UNAVAILABLE`, without `weir-reason`: ask the next node.
+                A unary call ends with the error as its status. On a produce or fetch stream, the error of one request is returned in
+                its response (`ProduceResponse.error` or `FetchResponse.error`), and the stream stays open. Only these errors end the
+                stream itself:
 
-                | reason | gRPC code | what happened | what to do | retry |
+                - `IDLE_STREAM` and `NODE_STOPPING`.
+                - An error that rejects the stream when it is opened, such as `NODE_NOT_READY`, `NODE_OVERLOADED` or `WRONG_CLUSTER`.
+                - `INVALID_REQUEST`, if it cannot be attributed to one request.
+                - `MESSAGE_TOO_LARGE`, if a message has too many fields and list elements to be parsed.
+
+                ## When to retry
+
+                The Retry column below shows whether an application can retry a request automatically.
+
+                The records of a failed produce request may have been stored in two cases: the error is `OUTCOME_UNKNOWN`, or the call
+                ended without a response. If the request has a sequence number (see the [protocol reference](protocol.md)), a retry is
+                safe and returns the original result. Without a sequence number, a retry may store the records twice.
+
+                If a connection is refused or lost, gRPC itself reports `UNAVAILABLE`, without a `weir-reason` trailer. In that case,
+                try another node.
+
+                ## Error reasons
+
+                | Reason | gRPC code | Description | What to do | Retry |
                 |---|---|---|---|---|
                 """);
         for (var reason : ErrorReason.values()) {
@@ -58,37 +80,44 @@ final class ErrorsDocGenerator {
 
                 ## Values in `ErrorInfo.metadata`
 
-                | name | with | is |
+                Some errors carry additional values in the `metadata` map of `ErrorInfo`.
+
+                | Key | Reasons | Value |
                 |---|---|---|
-                | `limit` | `MESSAGE_TOO_LARGE`, `SUBSCRIPTION_LIMIT`, `DECOMPRESSED_SIZE_EXCEEDED`; `PARTITION_LIMIT` unless the controller found it | the limit that was passed |
-                | `log_start`, `high_watermark` | `OFFSET_OUT_OF_RANGE` | first offset that is there; end of what may be read |
-                | `log_end` | `OFFSET_OUT_OF_RANGE` | of a batch that keeps its offsets: where the next one has to begin |
-                | `leader_hint` | `NOT_LEADER`, `FENCED_LEADER_EPOCH`, `NO_CONTROLLER` | node id of the leader, when one is known |
-                | `epoch` | `NOT_LEADER`, `FENCED_LEADER_EPOCH` | the leader epoch that this node knows |
-                | `epoch` | `PRODUCER_FENCED` | the newest epoch of the producer |
-                | `producer_id` | `OUT_OF_ORDER_SEQUENCE`, `UNKNOWN_PRODUCER_ID`; `PRODUCER_FENCED` of a batch | whose batch it was |
-                | `expected_sequence`, `actual_sequence` | `OUT_OF_ORDER_SEQUENCE` | the only new sequence that would be taken; the one that came |
-                | `isr`, `min_insync_replicas` | `NOT_ENOUGH_REPLICAS` | how many there are; how many are asked for |
-                | `stored_partitions` | any, of structured records that went to several partitions | the partitions that did store theirs |
-                | `rejected_partitions` | `FENCED_MEMBER_EPOCH` | as TOPIC-PARTITION, separated by commas: those whose offsets were not committed |
-                | `topic`, `partition` | `STORED_BATCH_CORRUPT` | name and number of the partition that is damaged |
-                | `offset` | `STORED_BATCH_CORRUPT` of a read | the batch that cannot be given |
-                | `next_offset` | the same, where it can be told | where to read on |
-                | `corruption` | `STORED_BATCH_CORRUPT` of a read | what is wrong with the batch |
-                | `credit` | `CREDIT_OVERRUN` | bytes of credit that were left |
-                | `earliest`, `latest` | `METADATA_OFFSET_UNAVAILABLE` | what can be shown |
-                | `latest` | `METADATA_OFFSET_NOT_REACHED` | what the node has reached |
-                | `stream_idle_ms` | `IDLE_STREAM` | the silence after which a stream ends |
-                | `timestamp_ms`, `limit_ms` | `INVALID_TIMESTAMP` of a time too far ahead | the record's timestamp; the latest that is taken now |
+                | `limit` | `MESSAGE_TOO_LARGE`, `SUBSCRIPTION_LIMIT`, `DECOMPRESSED_SIZE_EXCEEDED`; `PARTITION_LIMIT`, unless the controller reported it | The limit that was exceeded. |
+                | `log_start`, `high_watermark` | `OFFSET_OUT_OF_RANGE` | The log start offset (inclusive) and the high watermark (exclusive), which bound the readable records. |
+                | `log_end` | `OFFSET_OUT_OF_RANGE`, for a batch that is copied with its original offsets | The log end offset, at which the next batch must start. |
+                | `leader_hint` | `NOT_LEADER`, `FENCED_LEADER_EPOCH`, `NO_CONTROLLER` | The node ID of the partition leader or the controller, if it is known. |
+                | `epoch` | `NOT_LEADER`, `FENCED_LEADER_EPOCH` | The latest leader epoch that is known to this node. |
+                | `epoch` | `NOT_COORDINATOR` | The latest leader epoch of the group's partition of `__consumer_offsets`, if it is known. |
+                | `epoch` | `PRODUCER_FENCED` | The producer's latest epoch. |
+                | `producer_id` | `OUT_OF_ORDER_SEQUENCE`, `UNKNOWN_PRODUCER_ID`; `PRODUCER_FENCED`, for a batch | The producer ID of the rejected batch. |
+                | `expected_sequence`, `actual_sequence` | `OUT_OF_ORDER_SEQUENCE` | The sequence number that the next new batch must have, and the one that was received. |
+                | `isr`, `min_insync_replicas` | `NOT_ENOUGH_REPLICAS` | The current and the required number of in-sync replicas. |
+                | `stored_partitions` | Any reason, for a `RecordSet` whose records went to several partitions | The partitions that stored their records despite the error. |
+                | `rejected_partitions` | `FENCED_MEMBER_EPOCH` | The partitions whose offsets were not committed, as a comma-separated list of `TOPIC-PARTITION`. |
+                | `topic`, `partition` | `STORED_BATCH_CORRUPT` | The topic name and the number of the corrupt partition. |
+                | `offset` | `STORED_BATCH_CORRUPT`, for a read | The offset of the corrupt batch. |
+                | `next_offset` | `STORED_BATCH_CORRUPT`, for a read | The offset at which reading can resume, if it is known. |
+                | `corruption` | `STORED_BATCH_CORRUPT`, for a read | A description of the corruption. |
+                | `credit` | `CREDIT_OVERRUN` | The flow-control credit that the stream had left, in bytes. |
+                | `earliest`, `latest` | `METADATA_OFFSET_UNAVAILABLE` | The range of metadata offsets that are available. |
+                | `latest` | `METADATA_OFFSET_NOT_REACHED` | The latest metadata offset that the node has applied. |
+                | `stream_idle_ms` | `IDLE_STREAM` | The time without activity after which a stream is closed, in milliseconds. |
+                | `timestamp_ms`, `limit_ms` | `INVALID_TIMESTAMP`, for a timestamp too far in the future | The record's timestamp, and the latest timestamp that is currently accepted. |
 
-                ## What gRPC itself answers
+                ## Errors from the gRPC transport
 
-                | input | answer |
+                The gRPC transport rejects the following input itself. These errors have no `ErrorInfo` and no `weir-reason` trailer.
+
+                | Input | Result |
                 |---|---|
-                | a message above `max_message_bytes`, before or after its decompression | `RESOURCE_EXHAUSTED`; the call ends |
-                | an unknown service or method | `UNIMPLEMENTED` |
-                | bytes that are no protobuf message | `INTERNAL` or `CANCELLED`; the call ends |
-                | headers above 8 KiB, more than 256 calls at a time, more than 200 resets in 30 s | the stream or the connection is closed |
+                | A message larger than `grpc.max.message.bytes`, before or after decompression | The call ends with `RESOURCE_EXHAUSTED`. |
+                | An unknown service or method | The call ends with `UNIMPLEMENTED`. |
+                | Bytes that are not a valid protobuf message | The call ends with `INTERNAL` or `CANCELLED`. |
+                | Headers larger than 8 KiB | The stream or the connection is closed. |
+                | More concurrent calls on one connection than `connection.calls.max` (default 256) | The stream or the connection is closed. |
+                | More than 1,000 HTTP/2 stream resets on one connection in 30 seconds | The connection is closed. |
                 """);
         return page.toString();
     }

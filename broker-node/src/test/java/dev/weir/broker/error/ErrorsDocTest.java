@@ -22,44 +22,48 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
+/// Checks that `docs/reference/errors.md` matches the code, and that every error reason that a
+/// single node can return has a test.
 class ErrorsDocTest {
 
-    /// Each with the why. Everything else is shown by a test over a running node.
+    /// The error reasons that a single node cannot return in a test, each with an explanation.
+    /// Every other reason must appear in a test that runs a node.
     private static final Map<ErrorReason, String> NOT_SHOWN_BY_ONE_NODE =
             new EnumMap<>(
                     Map.of(
                             ErrorReason.NOT_ENOUGH_REPLICAS,
-                            "one node has one replica of a partition: min.insync.replicas counts"
-                                    + " as at most that, and it is in sync as long as it leads",
+                            "on a single node, min.insync.replicas is capped at the one replica,"
+                                    + " which is in sync while it is the leader",
                             ErrorReason.HIGH_WATERMARK_NOT_READY,
-                            "a sole replica's log is durable to its end once it is recovered, so"
-                                    + " it knows its high watermark as soon as it leads",
+                            "a sole replica's log is fully durable after recovery, so its high"
+                                    + " watermark is known as soon as it becomes the leader",
                             ErrorReason.NO_CONTROLLER,
-                            "the sole voter is the controller as long as it takes calls",
+                            "a sole voter is the controller for as long as it accepts calls",
                             ErrorReason.CHANGE_OUTCOME_UNKNOWN,
-                            "needs a controller that is lost while its node goes on",
+                            "requires a controller that fails while the calling node keeps running",
                             ErrorReason.UNAUTHENTICATED,
-                            "this version asks nobody who he is",
+                            "this version has no authentication",
                             ErrorReason.ACL_DENIED,
-                            "this version allows everything; AccessTest puts another authorizer in",
+                            "this version allows everything; AccessControlTest uses a different"
+                                    + " authorizer",
                             ErrorReason.NOT_COORDINATOR,
-                            "a node answers it when another one takes a group over",
+                            "requires a second node that takes over a group",
                             ErrorReason.GROUP_FULL,
-                            "it takes thousands of members; ConsumerGroupTest has the rule",
+                            "requires thousands of members; ConsumerGroupTest covers the limit",
                             ErrorReason.UNSUPPORTED,
-                            "it takes nodes of two versions",
+                            "requires nodes of two different versions",
                             ErrorReason.INTERNAL_ERROR,
-                            "a defect that is known would be mended"));
+                            "requires a bug, and known bugs are fixed"));
 
     static {
         NOT_SHOWN_BY_ONE_NODE.put(
                 ErrorReason.NODE_UNREACHABLE,
-                "it needs a second node that is down; see RetentionCommandsTest");
+                "requires a second node that is down; see RetentionCommandsTest");
     }
 
     @Test
     void errorsDocMatchesCode() throws IOException {
-        GeneratedDocChecker.check("errors.md", ErrorsDocGenerator.text());
+        GeneratedDocChecker.check("reference/errors.md", ErrorsDocGenerator.text());
     }
 
     @ParameterizedTest

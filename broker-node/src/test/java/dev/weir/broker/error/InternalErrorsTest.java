@@ -36,6 +36,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
+/// Tests that a JVM `Error` during request handling fails the request with `INTERNAL_ERROR`.
 class InternalErrorsTest {
 
     @Test

@@ -30,6 +30,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 
+/// Tests the authorization of inter-node calls that list and delete orphaned partitions.
 class NodeStorageGrpcHandlerTest {
 
     private static final Principal ADMIN = new Principal("admin");

@@ -29,7 +29,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
-/// `DescribeQuorum` on three voters and one observer. The later tests stop nodes.
+/// Tests `DescribeQuorum` on three voters and one observer. The tests are ordered, because the
+/// later ones stop nodes.
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class DescribeQuorumTest {
 

@@ -30,7 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 
-/// A reader of two partitions that says only what changes (KIP-227), and hears only what is new.
+/// Tests incremental fetch sessions (KIP-227) with a raw Kafka client that reads two partitions.
 class FetchSessionTest {
 
     private static final int VERSION = 12;
@@ -142,7 +142,7 @@ class FetchSessionTest {
     void busyPartitionDoesNotStarveOthers() {
         write(0, "x".repeat(5_000));
         write(1, "other");
-        // The other one's replica says that it has news, maybe a moment later; then it is the next.
+        // Partition 1 may report its new records slightly later. It must then be served next.
         boolean isServed = false;
         for (long endNs = System.nanoTime() + 20_000_000_000L;
                 !isServed && System.nanoTime() < endNs; ) {

@@ -63,7 +63,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/// Boundary cases of the admin requests. The expected values are Apache Kafka 4.3.1's.
+/// Tests boundary cases of Kafka admin requests. The expected values are those of Apache Kafka
+/// 4.3.1.
 class KafkaAdminBoundariesTest {
 
     @TempDir private static Path directory;

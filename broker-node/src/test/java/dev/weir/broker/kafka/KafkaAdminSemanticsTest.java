@@ -43,7 +43,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/// Details of the admin APIs on a single node. The behavior follows Kafka 4.3.1.
+/// Tests details of the Kafka admin APIs on a single node. The expected behavior is that of Kafka
+/// 4.3.1.
 class KafkaAdminSemanticsTest {
 
     private static final ConfigResource BROKER = new ConfigResource(Type.BROKER, "1");

@@ -25,7 +25,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 
-/// `docs/kafka.md` lists the requests that a node says it answers.
+/// Checks that the table in `docs/guides/kafka.md` lists the APIs and versions in a node's
+/// `ApiVersions` response.
 class KafkaApiDocTest {
 
     private static final String TABLE = "<!-- A test writes this table. -->\n";
@@ -34,7 +35,7 @@ class KafkaApiDocTest {
 
     @Test
     void docListsSupportedApisAndVersions() throws IOException {
-        var page = Files.readString(Path.of("..", "docs", "kafka.md"));
+        var page = Files.readString(Path.of("..", "docs", "guides", "kafka.md"));
         assertThat(page).contains(TABLE);
         var prefix = page.substring(0, page.indexOf(TABLE) + TABLE.length());
         var table = new StringBuilder("\n| request | key | versions |\n|---|---:|---|\n");
@@ -50,7 +51,7 @@ class KafkaApiDocTest {
             }
         }
 
-        GeneratedDocChecker.check("kafka.md", prefix + table);
+        GeneratedDocChecker.check("guides/kafka.md", prefix + table);
     }
 
     private static ApiVersionsResponseData versions(int port) throws IOException {

@@ -7,7 +7,7 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/// Requests as Kafka's own documentation names them.
+/// Formats API names as in Kafka's documentation, for example `ListOffsets` for `LIST_OFFSETS`.
 final class KafkaApiNames {
 
     private KafkaApiNames() {}

@@ -17,7 +17,7 @@ import java.util.TreeSet;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 
-/// Programs as people write them with Kafka's own clients.
+/// Produces and consumes test records with the Apache Kafka Java client.
 final class KafkaClientTestUtils {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -41,7 +41,8 @@ final class KafkaClientTestUtils {
         }
     }
 
-    /// Reads from the beginning, until so many values have come, in the order of each partition.
+    /// Reads all partitions from the beginning until `count` values have arrived or the timeout
+    /// expires. The values of each partition are in order.
     static List<String> consume(String bootstrap, String topic, int partitions, int count) {
         var config =
                 Map.<String, Object>of(
@@ -82,7 +83,8 @@ final class KafkaClientTestUtils {
         }
     }
 
-    /// As [#consume], but as a member of a group, which then commits where it got.
+    /// Reads as a member of a consumer group until `count` distinct values have arrived or the
+    /// timeout expires, and then commits the offsets.
     static TreeSet<String> consumeInGroup(
             String bootstrap, String topic, String group, String protocol, int count) {
         var config =

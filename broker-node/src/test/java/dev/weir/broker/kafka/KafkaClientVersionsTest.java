@@ -19,9 +19,11 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 
-/// Programs keep their Kafka client for years. The build fetches some of those that are in use,
-/// each for what it does differently: the oldest that Kafka 4 serves, and one that ends itself over
-/// answers that those before and after it take.
+/// Runs [KafkaSmokeApplication] with old versions of the Kafka Java client, because applications
+/// keep their client version for years.
+///
+/// The build downloads two versions: 2.1.1, the oldest that Kafka 4 supports, and 3.7.2, which
+/// fails on responses that both older and newer clients accept.
 class KafkaClientVersionsTest {
 
     @TempDir private static Path directory;

@@ -39,7 +39,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 
-/// Configurations through Kafka's own administration client, on nodes that make topics on use.
+/// Tests topic and broker configuration through Kafka's admin client, on three nodes with automatic
+/// topic creation enabled.
 class KafkaConfigsTest {
 
     private static final ConfigResource BROKER = new ConfigResource(Type.BROKER, "2");

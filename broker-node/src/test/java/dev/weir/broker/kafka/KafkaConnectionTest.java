@@ -42,7 +42,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 
-/// What no client of Kafka's own makers sends, but others do, or nobody should: bytes to one node.
+/// Sends raw Kafka protocol bytes to one node. This covers malformed requests, and valid ones that
+/// only clients other than Apache Kafka's send.
 class KafkaConnectionTest {
 
     private static final String TOPIC = "raw";
@@ -83,7 +84,7 @@ class KafkaConnectionTest {
         }
     }
 
-    /// KIP-511.
+    /// See KIP-511.
     @Test
     void unsupportedApiVersionsRequestReturnsSupportedVersions() {
         var future =
@@ -100,7 +101,7 @@ class KafkaConnectionTest {
                 .isEqualTo(KafkaApi.API_VERSIONS.maxVersion());
     }
 
-    /// KAFKA-18659: librdkafka would not compress otherwise.
+    /// librdkafka disables compression unless version 0 is advertised (KAFKA-18659).
     @Test
     void advertisesProduceFromVersion0ButClosesOnOldVersions() {
         var versions =
@@ -124,7 +125,7 @@ class KafkaConnectionTest {
         var packet = new ByteArrayOutputStream();
         var large = "x".repeat(300_000);
         for (int i = 0; i < 100; i++) {
-            // What is compressed takes longer, on another thread.
+            // Compressed batches take longer and are processed on another thread.
             boolean isSlow = i % 10 == 0;
             var request =
                     produceOf(
@@ -168,7 +169,7 @@ class KafkaConnectionTest {
                 RecordRequestFactory.produce(
                         0, TOPIC, 1, RecordRequestFactory.batch(Compression.NONE, "a")));
 
-        // The next answer is that of the next request.
+        // The next response must belong to this request, not to the produce request.
         client.call(KafkaApi.METADATA, 12, new MetadataRequestData(), new MetadataResponseData());
 
         client.send(
@@ -179,7 +180,7 @@ class KafkaConnectionTest {
         assertThat(client.isClosed()).isTrue();
     }
 
-    /// KIP-110.
+    /// See KIP-110.
     @Test
     void zstdNeedsProduceVersion7ButIsFetchedWithEveryVersion() {
         var batch = RecordRequestFactory.batch(Compression.ZSTD, "x".repeat(1_000));
@@ -268,7 +269,8 @@ class KafkaConnectionTest {
     @Test
     void oversizedArrayLengthClosesConnection() {
         var frame = RawKafkaClient.frame(KafkaApi.METADATA, 1, 0, topics(1));
-        // Before the one name: its length, and the number of names.
+        // Overwrite the array length (4 bytes), which precedes the only name's length (2 bytes) and
+        // the name (1 byte).
         ByteBuffer.wrap(frame).putInt(frame.length - 2 - 1 - 4, Integer.MAX_VALUE);
         client.sendBytes(frame);
 
@@ -289,7 +291,7 @@ class KafkaConnectionTest {
                                         .read(
                                                 new BoundedRequestReader(bytes.flip(), 1 << 20),
                                                 version))
-                .hasMessageContaining("send several");
+                .hasMessageContaining("split it into several");
     }
 
     @Test

@@ -31,11 +31,12 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Requests that nobody would send, to all that is served: each is answered or ends its connection,
-/// and nothing of it stays.
+/// Sends random requests to the supported Kafka APIs. Each request must get a response or close its
+/// connection, without an internal error and without leaking memory or connections.
 ///
-/// `-Dweir.fuzz.runs=10000000` sends more than the build does, `-Dweir.fuzz.seed=` others. What
-/// once found a fault is kept in `kafka-fuzz.txt`: a connection a line.
+/// `-Dweir.fuzz.runs=10000000` sends more requests than the build does, and `-Dweir.fuzz.seed=N`
+/// selects different ones. Inputs that once revealed a bug are stored in `kafka-fuzz.txt`, one
+/// connection per line.
 class KafkaFuzzTest {
 
     private static final int RUNS = Integer.getInteger("weir.fuzz.runs", 20_000);
@@ -85,9 +86,7 @@ class KafkaFuzzTest {
         assertNoLeaks("seeds " + SEED + " to " + seeds);
     }
 
-    /// The same seed sends the same.
-    ///
-    /// @return how many requests
+    /// Sends the requests that `seed` determines on one connection, and returns their number.
     private static int sendRequests(List<KafkaApi> served, long seed) {
         var random = new SplittableRandom(seed);
         var frames = new RandomRequestGenerator(random);
@@ -110,10 +109,11 @@ class KafkaFuzzTest {
                 }
             }
         }
-        assertNoLeaks("the kept ones");
+        assertNoLeaks("the inputs in kafka-fuzz.txt");
     }
 
-    /// All that does not change the cluster beyond this topic.
+    /// Returns the supported APIs, except those that would delete the test topic or unregister the
+    /// broker.
     private static List<KafkaApi> servedApis() {
         try (var client = new RawKafkaClient(node.node().port())) {
             return client
@@ -133,7 +133,8 @@ class KafkaFuzzTest {
         }
     }
 
-    /// Sends it in pieces, and reads until the last answer or the end.
+    /// Sends the bytes in random pieces, and reads until the last response arrives or the
+    /// connection is closed.
     private static void sendRequests(byte[] bytes, SplittableRandom random, String description) {
         int last = Integer.MAX_VALUE;
         var end =
@@ -149,7 +150,7 @@ class KafkaFuzzTest {
                 client.sendBytes(Arrays.copyOfRange(bytes, from, bytes.length));
                 client.sendBytes(end);
             } catch (UncheckedIOException _) {
-                // The node has ended it already.
+                // The node has already closed the connection.
             }
             assertThat(client.readUntil(last)).as(description).isTrue();
         } catch (AssertionError e) {

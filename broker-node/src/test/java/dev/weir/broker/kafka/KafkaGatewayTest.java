@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 
-/// Kafka's clients that reach one of three nodes only, through a forwarded port.
+/// Tests Kafka clients that can reach only one of three nodes, through a forwarded port.
 class KafkaGatewayTest {
 
     @TempDir private static Path directory;

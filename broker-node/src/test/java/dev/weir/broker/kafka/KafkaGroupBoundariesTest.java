@@ -48,8 +48,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/// Boundary cases of the requests for groups. The expected values are Apache Kafka 4.3.1's. Each
-/// test's group has the name of its topic.
+/// Tests boundary cases of Kafka group requests. The expected values are those of Apache Kafka
+/// 4.3.1. Each test's group is named after its topic.
 class KafkaGroupBoundariesTest {
 
     @TempDir private static Path directory;

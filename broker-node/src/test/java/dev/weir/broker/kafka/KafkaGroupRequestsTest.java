@@ -63,7 +63,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/// Offset and group requests whose expected responses are those of Apache Kafka 4.3.1.
+/// Tests Kafka offset and group requests on a single node. The expected responses are those of
+/// Apache Kafka 4.3.1.
 @Timeout(60)
 class KafkaGroupRequestsTest {
     private static final String HEARTBEAT_INTERVAL = "consumer.heartbeat.interval.ms";

@@ -48,7 +48,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/// Kafka's own consumers and admin client, in groups on three real nodes.
+/// Tests consumer groups on three nodes with Apache Kafka's Java consumer and admin client.
 class KafkaGroupsTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -97,14 +97,19 @@ class KafkaGroupsTest {
         return new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
     }
 
-    /// Polls all of them until something is so.
+    /// Polls and commits with all consumers until the condition holds.
     private static void pollUntil(
             List<Consumer<String, String>> consumers,
             List<String> read,
             java.util.function.BooleanSupplier condition) {
         long end = System.nanoTime() + TIMEOUT.toNanos();
         while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime()).as("in time; read " + read.size()).isLessThan(end);
+            assertThat(System.nanoTime())
+                    .as(
+                            "time at which the condition was still false, after "
+                                    + read.size()
+                                    + " records")
+                    .isLessThan(end);
             for (var each : consumers) {
                 each.poll(Duration.ofMillis(50)).forEach(record -> read.add(record.value()));
                 each.commitSync();
@@ -112,7 +117,7 @@ class KafkaGroupsTest {
         }
     }
 
-    /// Only one of the three nodes is the coordinator. The others must not look successful.
+    /// Only one of the three nodes is the coordinator. The other two must return an error.
     @Test
     void offsetRequestsToAnotherNodeReportNotCoordinator() throws Exception {
         fill("elsewhere", 0, 4);

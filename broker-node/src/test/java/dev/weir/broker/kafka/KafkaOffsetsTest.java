@@ -35,7 +35,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/// Questions for offsets, to a leader that has some records.
+/// Tests Kafka's `ListOffsets` and `OffsetForLeaderEpoch` requests on a single node.
 class KafkaOffsetsTest {
 
     private static final TopicPartition RECORDS = new TopicPartition("timed", 0);
@@ -59,7 +59,7 @@ class KafkaOffsetsTest {
                                 config, new StringSerializer(), new StringSerializer())) {
             client.admin().createTopic(new NewTopic(RECORDS.topic(), 1, 1, Map.of()), false);
             client.admin().createTopic(new NewTopic(EMPTY.topic(), 1, 1, Map.of()), false);
-            // The newest is not the last.
+            // The record with the largest timestamp is not the last one.
             for (long time : new long[] {0, 10, 30, 20, 5}) {
                 var record = new ProducerRecord<>(RECORDS.topic(), 0, START_MS + time, "k", "v");
                 producer.send(record).get();

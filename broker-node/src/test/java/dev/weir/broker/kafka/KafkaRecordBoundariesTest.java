@@ -47,7 +47,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/// Boundary cases of the requests for records. The expected values are Apache Kafka 4.3.1's.
+/// Tests boundary cases of the Kafka requests that produce, fetch, look up and delete records. The
+/// expected values are those of Apache Kafka 4.3.1.
 class KafkaRecordBoundariesTest {
 
     @TempDir private static Path directory;

@@ -202,7 +202,7 @@ class KafkaRecordSemanticsTest {
     private static ByteBuffer batch(Compression codec, int count, IntPredicate hasKey) {
         var builder = new RecordBatchBuilder(codec, 1 << 20);
         for (int i = 0; i < count; i++) {
-            // An empty key is a key.
+            // An empty key is valid; only a null key is missing.
             var key = hasKey.test(i) ? new byte[0] : null;
             assertThat(builder.tryAppend(1_000 + i, key, BYTES, List.of())).isTrue();
         }

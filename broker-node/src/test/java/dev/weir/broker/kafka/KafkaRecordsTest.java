@@ -33,7 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 
-/// Kafka's own producer and consumer on three real nodes.
+/// Tests Apache Kafka's Java producer and consumer on three nodes.
 class KafkaRecordsTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -110,7 +110,8 @@ class KafkaRecordsTest {
         assertThat(read).hasSize(100).startsWith("value-0", "value-1");
     }
 
-    /// KAFKA-15591: those sent while the leader was not ready came after those behind them.
+    /// In KAFKA-15591, batches that were sent before the leader was ready were stored after later
+    /// batches.
     @Test
     void firstRecordsOfNewTopicKeepOrder() throws Exception {
         for (int round = 0; round < 10; round++) {

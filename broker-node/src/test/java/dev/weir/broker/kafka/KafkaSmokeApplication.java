@@ -16,15 +16,18 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.function.UnaryOperator;
 
-/// What an ordinary program does, in words that every version of Kafka's client has.
+/// A small Kafka application that creates a topic, produces to it, and consumes it in a group. It
+/// uses only APIs that every tested version of the Java client has.
 public final class KafkaSmokeApplication implements UnaryOperator<String> {
 
     private static final int RECORDS = 200;
     private static final String NAME = "program";
     private static final long TIMEOUT_NS = 30_000_000_000L;
 
+    /// Runs the application.
+    ///
     /// @param bootstrap the cluster's address
-    /// @return what it read and committed
+    /// @return a summary of the number of records read and committed
     @Override
     public String apply(String bootstrap) {
         Map<String, Object> settings = Map.of("bootstrap.servers", bootstrap);

@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// `num.partitions` and `default.replication.factor` on a single node.
+/// Tests `num.partitions` and `default.replication.factor` on a single node.
 class KafkaTopicDefaultsTest {
 
     @TempDir private static Path directory;

@@ -51,7 +51,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 
-/// Topics and the cluster through Kafka's own administration client, on three real nodes.
+/// Tests topic and cluster administration with Kafka's admin client against a three-node cluster.
 class KafkaTopicsTest {
 
     @TempDir private static Path directory;
@@ -115,11 +115,11 @@ class KafkaTopicsTest {
         assertRejected(
                 new NewTopic("__consumer_offsets", 1, (short) 1),
                 InvalidTopicException.class,
-                "itself");
+                "reserved for an internal topic");
         assertRejected(
                 new NewTopic("placed", Map.of(0, List.of(1))),
                 InvalidRequestException.class,
-                "places replicas itself");
+                "manual replica assignment is not supported");
     }
 
     @Test
@@ -260,7 +260,7 @@ class KafkaTopicsTest {
         var replica = new TopicPartition("stored", 1);
 
         var only = onlyDirectory(2);
-        // A node makes the files of its replicas after it has heard of the topic.
+        // A node creates a replica's files asynchronously, after it receives the topic's metadata.
         while (!only.replicaInfos().containsKey(replica)) {
             only = onlyDirectory(2);
         }
@@ -325,7 +325,7 @@ class KafkaTopicsTest {
                                         .all()
                                         .get())
                 .hasCauseInstanceOf(InvalidRequestException.class)
-                .hasMessageContaining("places replicas itself");
+                .hasMessageContaining("Weir assigns replicas automatically");
     }
 
     private static LogDirDescription onlyDirectory(int node) throws Exception {

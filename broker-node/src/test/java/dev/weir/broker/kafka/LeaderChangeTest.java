@@ -29,7 +29,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/// What Kafka's clients see when a node goes.
+/// Tests what Kafka clients observe when a partition's leader stops or restarts.
 class LeaderChangeTest {
 
     private static final TopicPartition IDLE = new TopicPartition("idle", 0);
@@ -54,7 +54,7 @@ class LeaderChangeTest {
                                 .leader()
                                 .orElseThrow();
             }
-            // It fails where there is nothing to read at its position.
+            // With this setting, the consumer fails if its position is out of range.
             var config =
                     Map.<String, Object>of(
                             "bootstrap.servers", addresses, "auto.offset.reset", "none");

@@ -20,6 +20,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import java.nio.ByteBuffer;
 import java.util.Random;
 
+/// Tests that the batches that do not fit are dropped from an oversized Produce request while it is
+/// received, for several API versions and read sizes.
 class OversizedProduceTrimmerTest {
 
     private static final int CAPACITY_BYTES = 1 << 20;

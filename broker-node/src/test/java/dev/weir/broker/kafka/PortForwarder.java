@@ -8,7 +8,8 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 
-/// What is sent to one port comes out at another, as with `ssh -L` or `kubectl port-forward`.
+/// Forwards TCP connections from one loopback port to another, like `ssh -L` or `kubectl
+/// port-forward`.
 final class PortForwarder implements AutoCloseable {
 
     private final ServerSocket listener;
@@ -19,8 +20,10 @@ final class PortForwarder implements AutoCloseable {
         this.target = target;
     }
 
-    /// @param address to listen at, on loopback
-    /// @param target a port on loopback
+    /// Starts forwarding.
+    ///
+    /// @param address the loopback address to listen on, as `HOST:PORT`
+    /// @param target the loopback port to forward to
     static PortForwarder open(String address, int target) throws IOException {
         int port = HostPort.parse(address).port();
         var forward =
@@ -39,7 +42,7 @@ final class PortForwarder implements AutoCloseable {
                 Thread.startVirtualThread(() -> copy(to, from));
             }
         } catch (IOException closed) {
-            // The end of the test.
+            // The test has closed the listener.
         }
     }
 
@@ -48,7 +51,7 @@ final class PortForwarder implements AutoCloseable {
                 to) {
             from.getInputStream().transferTo(to.getOutputStream());
         } catch (IOException gone) {
-            // Either side ended.
+            // One side has closed the connection.
         }
     }
 

@@ -22,11 +22,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/// Requests that follow Kafka's own description of them, with values that nobody would expect; some
-/// of them damaged. The same random numbers make the same requests.
+/// Generates Kafka requests for fuzz tests. The requests follow Kafka's schemas but have unusual
+/// values, and about one in five is then corrupted. The same random seed produces the same
+/// requests.
 final class RandomRequestGenerator {
 
-    /// What partitions and lists are looked for in, and found.
+    /// A topic that the test creates, so that some requests refer to existing partitions.
     static final String TOPIC = "fuzz";
 
     private static final List<String> TEXTS =
@@ -44,7 +45,7 @@ final class RandomRequestGenerator {
         this.random = random;
     }
 
-    /// A request with its length, in any version that is taken.
+    /// Returns a request frame, including its length prefix, in a random supported version.
     byte[] next(KafkaApi api, int correlationId) {
         int version = random.nextInt(api.minVersion(), api.maxVersion() + 1);
         bytes.reset();
@@ -70,7 +71,7 @@ final class RandomRequestGenerator {
 
     private byte[] corrupted(byte[] frame) {
         var changed = frame;
-        // The header's numbers stay: answers are known by them.
+        // Keep the API key, version and correlation id, which are needed to match the response.
         for (int i = random.nextInt(1, 4); i > 0 && changed.length > HEADER_BYTES; i--) {
             int at = random.nextInt(HEADER_BYTES, changed.length);
             switch (random.nextInt(4)) {
@@ -164,7 +165,7 @@ final class RandomRequestGenerator {
                     "COMPACT_RECORDS",
                     "COMPACT_NULLABLE_RECORDS" ->
                     writeCompact(records());
-            default -> throw new AssertionError(type + " of " + name);
+            default -> throw new AssertionError("unsupported type " + type + " of field " + name);
         }
     }
 
@@ -173,7 +174,8 @@ final class RandomRequestGenerator {
         out.write(value);
     }
 
-    /// Nobody waits long in a test.
+    /// Returns a value for a numeric field. Timeouts are at most 1 ms, so that no request waits
+    /// long.
     private int number(String name) {
         if (name.endsWith("_ms")) {
             return random.nextInt(2);
@@ -190,14 +192,14 @@ final class RandomRequestGenerator {
         switch (random.nextInt(6)) {
             case 0 -> value[random.nextInt(value.length)] = (byte) random.nextInt();
             case 1 -> {
-                // Behind the length, which the checksum goes by.
+                // Corrupt a byte after the length field, which is needed to recompute the CRC.
                 int at = random.nextInt(RecordBatchFormat.MAGIC_POSITION, value.length);
                 value[at] = (byte) random.nextInt();
                 RecordRequestFactory.withValidCrc(ByteBuffer.wrap(value));
             }
             case 2 -> value = Arrays.copyOf(value, random.nextInt(value.length * 2));
             default -> {
-                // A good one.
+                // Leave the batch valid.
             }
         }
         return value;

@@ -16,7 +16,8 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 
-/// A connection that says what no real client would, as bytes.
+/// A minimal Kafka protocol client on a plain socket, for sending requests and bytes that a real
+/// client would not send.
 final class RawKafkaClient implements AutoCloseable {
 
     private static final int TIMEOUT_MS = 20_000;
@@ -34,26 +35,27 @@ final class RawKafkaClient implements AutoCloseable {
         }
     }
 
-    /// An answer's bytes, behind the length.
+    /// The bytes of a response, without the length prefix.
     record Response(ByteBuffer bytes) {
 
         int correlationId() {
             return bytes.getInt(0);
         }
 
-        /// Reads it into an empty message of its kind.
+        /// Parses the response into `message`, which must be an empty message of the right type.
         <T extends ApiMessage> T as(T message, KafkaApi api, int version) {
             var accessor = new ByteBufferAccessor(bytes.duplicate());
             var _ = new ResponseHeaderData(accessor, api.responseHeaderVersion(version));
             message.read(accessor, (short) version);
             if (accessor.remaining() > 0) {
-                throw new IllegalStateException(accessor.remaining() + " bytes too many");
+                throw new IllegalStateException(
+                        accessor.remaining() + " unexpected bytes after the response");
             }
             return message;
         }
     }
 
-    /// A request with its length. Its number is that of the requests before it.
+    /// Returns a request frame, including its length prefix.
     static byte[] frame(KafkaApi api, int version, int correlationId, ApiMessage body) {
         var header =
                 new RequestHeaderData()
@@ -71,7 +73,7 @@ final class RawKafkaClient implements AutoCloseable {
         return bytes.array();
     }
 
-    /// Sends a request and gives its number.
+    /// Sends a request and returns its correlation id. The ids count up from 0.
     int send(KafkaApi api, int version, ApiMessage body) {
         sendBytes(frame(api, version, nextCorrelationId, body));
         return nextCorrelationId++;
@@ -85,9 +87,9 @@ final class RawKafkaClient implements AutoCloseable {
         }
     }
 
-    /// The next answer.
+    /// Reads the next response.
     ///
-    /// @throws UncheckedIOException if the node closed the connection
+    /// @throws UncheckedIOException if the node closed the connection or the read timed out
     Response receive() {
         try {
             var in = new DataInputStream(socket.getInputStream());
@@ -99,20 +101,23 @@ final class RawKafkaClient implements AutoCloseable {
         }
     }
 
-    /// Asks and waits for the answer.
+    /// Sends a request, waits for its response, and parses the response into `empty`.
     <T extends ApiMessage> T call(KafkaApi api, int version, ApiMessage body, T empty) {
         int id = send(api, version, body);
         var response = receive();
         if (response.correlationId() != id) {
-            throw new IllegalStateException("answer " + response.correlationId() + " to " + id);
+            throw new IllegalStateException(
+                    "expected correlation id " + id + ", but received " + response.correlationId());
         }
         return response.as(empty, api, version);
     }
 
-    /// Reads answers in order.
+    /// Reads responses until the one with `correlationId` arrives. If nothing arrives for 500 ms,
+    /// shuts down the output, so that a node that is waiting for the rest of a request must close
+    /// the connection.
     ///
-    /// @return whether the answer with this number came, or the node ended the connection; it must
-    ///   do so where the client has said all, in the middle of a request
+    /// @return true if the response arrived or the node closed the connection; false if the
+    ///   responses were out of order or the read timed out
     boolean readUntil(int correlationId) {
         int before = -1;
         try {
@@ -143,7 +148,7 @@ final class RawKafkaClient implements AutoCloseable {
         }
     }
 
-    /// Whether the node closes the connection, and says nothing before.
+    /// Returns whether the node closes the connection without sending any more bytes.
     boolean isClosed() {
         try {
             return socket.getInputStream().read() < 0;

@@ -18,7 +18,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/// Requests for records, as values.
+/// Builds record batches and Kafka Produce and Fetch requests for tests.
 final class RecordRequestFactory {
 
     private RecordRequestFactory() {}
@@ -34,7 +34,7 @@ final class RecordRequestFactory {
         return builder.build();
     }
 
-    /// Makes the checksum right again.
+    /// Recomputes the CRC of a modified batch, in place.
     static ByteBuffer withValidCrc(ByteBuffer batch) {
         return batch.putInt(
                 RecordBatchFormat.CRC_POSITION, RecordBatch.peek(batch, 0).computeCrc());

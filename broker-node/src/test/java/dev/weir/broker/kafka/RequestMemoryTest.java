@@ -7,6 +7,7 @@ import dev.weir.broker.limits.MemoryBudget;
 
 import org.junit.jupiter.api.Test;
 
+/// Tests how the objects parsed from Kafka requests are charged to the memory budget.
 class RequestMemoryTest {
 
     private final MemoryBudget budget = new MemoryBudget(1_000_000);

@@ -46,8 +46,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
-/// Clients that ask for more memory than there is. The node may use 1/300 of the heap for one
-/// response.
+/// Tests a node with clients whose requests or responses need more memory than is available. The
+/// node is configured to use at most 1/300 of the heap for one response.
 @Timeout(60)
 class ResponseMemoryLimitsTest {
 
@@ -138,7 +138,7 @@ class ResponseMemoryLimitsTest {
 
     @Test
     void releasesTheMemoryOfResponsesThatWereSent() {
-        // Twice the limit in all.
+        // Together, the responses are twice as large as the limit.
         long responses = Runtime.getRuntime().maxMemory() / 75 / 400_000 + 1;
         try (var client = new RawKafkaClient(node.node().port())) {
             for (int i = 0; i < responses; i++) {

@@ -16,11 +16,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
+/// Tests the order in which [ResponseQueue] writes responses, on an embedded Netty channel.
 class ResponseQueueTest {
 
     private final ResponseQueue responses = new ResponseQueue();
 
-    /// A connection that finds room again while an answer is written begins the next request.
+    /// If a connection becomes writable again during a write, it starts the next request, which may
+    /// complete immediately.
     @Test
     void responseCompletedDuringWriteIsSentAfterIt() {
         var first = responses.add();

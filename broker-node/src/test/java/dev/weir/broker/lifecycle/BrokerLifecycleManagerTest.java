@@ -22,6 +22,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
+/// Tests that a JVM error during a controller request fails the broker's registration.
 class BrokerLifecycleManagerTest {
 
     private static final UUID INCARNATION = new UUID(1, 1);

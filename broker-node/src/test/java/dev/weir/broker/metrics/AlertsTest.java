@@ -18,7 +18,8 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/// Alerts and dashboard name metrics that there are, and each alert has its page of help.
+/// Checks that the alert rules and the dashboard use only existing metrics and health codes, and
+/// that every alert has a `promtool` test and a section in the runbook.
 class AlertsTest {
 
     private static final Path ROOT = Path.of("..");
@@ -68,7 +69,7 @@ class AlertsTest {
         assertThat(
                         matches(
                                 "(?m)^\\| `([A-Z_]+)` ",
-                                Files.readString(ROOT.resolve("docs/health.md"))))
+                                Files.readString(ROOT.resolve("docs/guides/health.md"))))
                 .containsExactlyInAnyOrderElementsOf(codes);
     }
 
@@ -80,9 +81,9 @@ class AlertsTest {
         assertThat(
                         matches(
                                 "(?m)^## (Weir\\w+)$",
-                                Files.readString(ROOT.resolve("docs/runbook.md"))))
+                                Files.readString(ROOT.resolve("docs/guides/runbook.md"))))
                 .isEqualTo(alerts);
-        assertThat(matches("runbook: docs/runbook.md#(\\w+)", text))
+        assertThat(matches("runbook: docs/guides/runbook.md#(\\w+)", text))
                 .isEqualTo(
                         alerts.stream()
                                 .map(alert -> alert.toLowerCase(Locale.ROOT))

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.metrics;
 
-/// `docs/metrics.md`, written from [NodeMetric].
+/// Generates `docs/reference/metrics.md` from [NodeMetric].
 final class MetricsDocGenerator {
 
     private MetricsDocGenerator() {}
@@ -12,19 +12,42 @@ final class MetricsDocGenerator {
                 """
                 # Metrics
 
-                Generated from the code (`NodeMetric`); a test compares page and registry. With `metrics.address` set, a node
-                serves `GET /metrics` in Prometheus' text format and `GET /health` (200 while it serves, else 503) over HTTP,
-                without authentication: keep the address on loopback or on a private network.
+                This page describes the HTTP endpoints for monitoring a node and lists the metrics that a node exports. It is generated
+                from `NodeMetric`, and a test checks it against a running node. See [cluster health](../guides/health.md) for the health
+                checks behind the cluster metrics, and the [runbook](../guides/runbook.md) for the supplied alerts.
 
-                Scrapers may use any host name. A browser, recognized by its `User-Agent`, `Accept-Language` or `Sec-Fetch-Site`
-                header, gets `/metrics` only by an IP address, `localhost`, one of the node's own names or a name in `console.allowed.hosts`,
-                and not from a page of another site. This protects against DNS rebinding.
+                ## Endpoints
 
-                Names are `weir_<area>_<thing>_<unit>`. No meter is per topic, partition or client, so their number does not grow
-                with use. The JVM's meters (`jvm_*`, `process_*`, `system_*`) and Ratis' (`ratis_*`) are there too, under their
-                own names.
+                If `metrics.address` is set in the node's [configuration](configuration.md), the node serves two endpoints over HTTP.
 
-                | name | kind | what it shows |
+                | Endpoint | Response |
+                |---|---|
+                | `GET /metrics` | All metrics, in the Prometheus text format. |
+                | `GET /health` | 200 if the node is ready to serve clients. 503 if it is not ready or its event loops are stalled. |
+
+                The endpoints have no authentication. Use a loopback address or an address on a private network.
+
+                Prometheus and other scrapers may use any host name to reach the node. Requests for `/metrics` from a web browser are
+                restricted, to protect against DNS rebinding. The node recognizes a browser by its `User-Agent`, `Accept-Language` or
+                `Sec-Fetch-Site` header, and responds with 403 unless both of these conditions hold:
+
+                - The host in the URL is an IP address, `localhost`, one of the node's configured host names, or a name listed in
+                  `console.allowed.hosts`.
+                - The browser does not mark the request as coming from a page of another origin.
+
+                ## Names and labels
+
+                The names of Weir's metrics start with `weir_`. Sizes are in bytes and durations are in seconds, and the name includes
+                the unit. The names of counters end in `_total`.
+
+                No metric has a label for a topic, partition or client, so the number of time series does not grow with the workload.
+
+                A node also exports the standard metrics of the JVM (`jvm_*`, `process_*` and `system_*`). A voter of the metadata
+                quorum also exports the metrics of Apache Ratis, the quorum's Raft library (`ratis_*`). These are not listed below.
+
+                ## List of metrics
+
+                | Name | Type | Description |
                 |---|---|---|
                 """);
         for (var metric : NodeMetric.values()) {

@@ -35,11 +35,13 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
+/// Checks that `docs/reference/metrics.md` and the metrics that a running node exports both match
+/// [NodeMetric].
 class MetricsDocTest {
 
     @Test
     void metricsDocMatchesCode() throws IOException {
-        GeneratedDocChecker.check("metrics.md", MetricsDocGenerator.text());
+        GeneratedDocChecker.check("reference/metrics.md", MetricsDocGenerator.text());
     }
 
     @Test

@@ -30,6 +30,8 @@ import java.util.List;
 import java.util.Random;
 import java.util.UUID;
 
+/// Tests the hand-written encoding of replication frames against the generated protobuf classes,
+/// and with malformed input.
 class FrameMarshallerTest {
 
     private static final UUID CLUSTER = new UUID(-1, 2);
@@ -192,7 +194,7 @@ class FrameMarshallerTest {
         for (var length = 1; length < whole.length; length++) {
             var truncated = java.util.Arrays.copyOf(whole, length);
             assertThatThrownBy(() -> read(FROM_LEADER, truncated))
-                    .as("cut to %d", length)
+                    .as("truncated to %d bytes", length)
                     .isInstanceOf(StatusRuntimeException.class);
         }
         for (var round = 0; round < 20_000; round++) {
@@ -231,7 +233,7 @@ class FrameMarshallerTest {
         int known = stream.available();
         assertThat(((Drainable) stream).drainTo(drained)).isEqualTo(known);
         assertThat(drained.size()).isEqualTo(known);
-        // Who does not drain reads the same.
+        // Reading the stream must yield the same bytes as draining it.
         assertThat(marshaller.stream(frame).readAllBytes()).isEqualTo(drained.toByteArray());
         return drained.toByteArray();
     }

@@ -32,7 +32,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
-/// How streams begin and end.
+/// Tests how replication streams are opened, rejected, timed out and replaced, with peers on
+/// loopback.
 class ReplicationLinkLifecycleTest {
 
     private static final int LEADER = 1;
@@ -47,8 +48,10 @@ class ReplicationLinkLifecycleTest {
 
             follower.open(3, ReplicationLane.IN_SYNC);
 
-            await("agreed", () -> follower.links.get() == 1);
-            await("the silent one is given up", () -> !follower.broken.isEmpty());
+            await("the handshake completes", () -> follower.links.get() == 1);
+            await(
+                    "the stream to the unresponsive leader times out",
+                    () -> !follower.broken.isEmpty());
             assertThat(follower.links).hasValue(0);
         } finally {
             unresponsive.shutdownNow();
@@ -65,21 +68,21 @@ class ReplicationLinkLifecycleTest {
             addresses.put(4, new Endpoint("127.0.0.1", second.getPort()));
             follower.onBroken(
                     () -> {
-                        throw new IllegalStateException("the partition could not be told");
+                        throw new IllegalStateException("injected listener failure");
                     });
             follower.open(3, ReplicationLane.IN_SYNC);
-            await("the first one is given up", () -> follower.broken.size() == 1);
+            await("the first stream times out", () -> follower.broken.size() == 1);
 
             follower.open(4, ReplicationLane.IN_SYNC);
 
-            await("the second one is given up", () -> follower.broken.size() == 2);
+            await("the second stream times out", () -> follower.broken.size() == 2);
         } finally {
             first.shutdownNow();
             second.shutdownNow();
         }
     }
 
-    /// A node that says hello and then nothing.
+    /// Starts a leader that completes the handshake and then sends nothing.
     private static Server unresponsiveLeader(int nodeId) throws IOException {
         var hello =
                 ReplicationFrame.of(new ReplicationHandshake.OfLeader(nodeId, UUID.randomUUID()));
@@ -99,7 +102,7 @@ class ReplicationLinkLifecycleTest {
                 .start();
     }
 
-    /// Listens to nothing.
+    /// Ignores all frames.
     private static final class IgnoringObserver implements StreamObserver<ReplicationFrame> {
 
         @Override
@@ -124,9 +127,9 @@ class ReplicationLinkLifecycleTest {
                         ReplicationLane.CATCHING_UP,
                         other,
                         TestReplicaMessages.open(ReplicationLane.CATCHING_UP));
-                await("both sessions", () -> leader.received.size() == 2);
+                await("both sessions are opened", () -> leader.received.size() == 2);
             }
-            await("told", () -> leader.broken.size() == 2);
+            await("the broken link is reported", () -> leader.broken.size() == 2);
             assertThat(leader.broken)
                     .containsExactlyInAnyOrder(
                             new TestReplicationPeer.BrokenLink(
@@ -144,15 +147,15 @@ class ReplicationLinkLifecycleTest {
             try (var leader = TestReplicationPeer.start(LEADER, addresses)) {
                 follower.connect(leader, ReplicationLane.IN_SYNC);
             }
-            await("told", () -> !follower.broken.isEmpty());
-            // A closed port: each attempt fails and is told.
+            await("the broken link is reported", () -> !follower.broken.isEmpty());
+            // The port is closed, so each attempt fails and is reported as a broken link.
             follower.open(LEADER, ReplicationLane.IN_SYNC);
-            await("told again", () -> follower.broken.size() >= 2);
+            await("the failed attempt is reported", () -> follower.broken.size() >= 2);
 
             try (var leader = TestReplicationPeer.start(LEADER, addresses)) {
                 follower.open(LEADER, ReplicationLane.IN_SYNC);
-                await("the stream", () -> leader.links.get() == 1 || reopen(follower));
-                await("a message", () -> !leader.received.isEmpty());
+                await("the stream is reopened", () -> leader.links.get() == 1 || reopen(follower));
+                await("the leader receives a message", () -> !leader.received.isEmpty());
             }
         }
     }
@@ -170,15 +173,17 @@ class ReplicationLinkLifecycleTest {
 
             restarted.open(LEADER, ReplicationLane.IN_SYNC);
 
-            await("the old one is told", () -> !old.broken.isEmpty());
-            await("the new one speaks", () -> leader.received.size() == 2);
+            await("the old incarnation's stream ends", () -> !old.broken.isEmpty());
+            await(
+                    "the leader receives from the new incarnation",
+                    () -> leader.received.size() == 2);
             assertThat(leader.links).hasValue(1);
             leader.transport.send(
                     FOLLOWER,
                     ReplicationLane.IN_SYNC,
                     PARTITION,
                     new ReplicaMessage.Rejected(TestReplicaMessages.SESSION, 2));
-            await("the new one hears", () -> restarted.received.size() == 1);
+            await("the new incarnation receives the message", () -> restarted.received.size() == 1);
             assertThat(old.received).isEmpty();
         }
     }
@@ -198,7 +203,9 @@ class ReplicationLinkLifecycleTest {
 
             leader.transport.updateIncarnations(Map.of(FOLLOWER, UUID.randomUUID()));
 
-            await("both are told", () -> leader.broken.size() == 1 && follower.broken.size() == 1);
+            await(
+                    "both sides report the broken link",
+                    () -> leader.broken.size() == 1 && follower.broken.size() == 1);
         }
     }
 
@@ -216,11 +223,11 @@ class ReplicationLinkLifecycleTest {
                             TestReplicationPeer.addresses())) {
                 addresses.put(LEADER, moved.address());
                 follower.transport.updateIncarnations(Map.of(LEADER, UUID.randomUUID()));
-                await("told", () -> follower.broken.size() == 1);
+                await("the broken link is reported", () -> follower.broken.size() == 1);
 
                 follower.open(LEADER, ReplicationLane.IN_SYNC);
 
-                await("the new address", () -> moved.received.size() == 1);
+                await("a message arrives at the new address", () -> moved.received.size() == 1);
             }
         }
     }
@@ -234,7 +241,7 @@ class ReplicationLinkLifecycleTest {
                                 UUID.randomUUID(), FOLLOWER, UUID.randomUUID(), addresses)) {
             foreign.open(LEADER, ReplicationLane.IN_SYNC);
 
-            await("told", () -> !foreign.broken.isEmpty());
+            await("the broken link is reported", () -> !foreign.broken.isEmpty());
             assertThat(leader.received).isEmpty();
             assertThat(leader.links).hasValue(0);
         }
@@ -288,7 +295,7 @@ class ReplicationLinkLifecycleTest {
                 var follower = TestReplicationPeer.start(FOLLOWER, addresses);
                 var unresponsive = new java.net.ServerSocket(0)) {
             follower.connect(leader, ReplicationLane.IN_SYNC);
-            // Accepts connections, and then says nothing.
+            // This socket accepts connections but never responds.
             addresses.put(
                     3,
                     new dev.weir.metadata.common.Endpoint(
@@ -296,7 +303,9 @@ class ReplicationLinkLifecycleTest {
 
             follower.open(3, ReplicationLane.IN_SYNC);
 
-            await("the silent one is given up", () -> !follower.broken.isEmpty());
+            await(
+                    "the stream to the unresponsive peer times out",
+                    () -> !follower.broken.isEmpty());
             assertThat(follower.broken)
                     .containsOnly(
                             new TestReplicationPeer.BrokenLink(

@@ -20,6 +20,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
+/// Tests message order, backpressure and the release of buffers in [ReplicationTransport], with two
+/// peers on loopback.
 class ReplicationTransportTest {
 
     private static final int LEADER = 1;
@@ -55,12 +57,12 @@ class ReplicationTransportTest {
                 follower.transport.send(
                         LEADER, ReplicationLane.IN_SYNC, PARTITION, TestReplicaMessages.ack(end));
                 if (random.nextInt(2_000) == 0) {
-                    // An image with another process: both sides give the stream up.
+                    // Metadata with a different follower incarnation ends the stream on both sides.
                     leader.transport.updateIncarnations(Map.of(FOLLOWER, new UUID(0, end)));
                     java.util.concurrent.locks.LockSupport.parkNanos(30_000_000);
                 }
             }
-            await("the last one", () -> last(leader.received) == 50_000 || resent(follower));
+            await("the last ack", () -> last(leader.received) == 50_000 || resent(follower));
 
             assertThat(leader.received)
                     .extracting(one -> ((ReplicaMessage.Ack) one.message()).appendedEnd())
@@ -150,7 +152,8 @@ class ReplicationTransportTest {
 
             var sent = pushUntilBlocked(leader, ReplicationLane.IN_SYNC, resumed);
 
-            // What the follower holds, both windows, the transport's and the queue's bytes.
+            // The bound covers the follower's budget, both flow-control windows, and the bytes in
+            // the transport and the queue.
             assertThat(sent.size() * 64L * 1024)
                     .isLessThan(TestReplicationPeer.LANE_BYTES + (12L << 20));
             assertThat(resumed).hasValue(0);
@@ -226,7 +229,7 @@ class ReplicationTransportTest {
                 var follower = TestReplicationPeer.start(FOLLOWER, addresses)) {
             follower.onReceived(_ -> {});
             follower.connect(leader, ReplicationLane.IN_SYNC);
-            // A leader that does not ask.
+            // This leader ignores backpressure: it never calls isWritable.
             for (var i = 0; i < 1_000 && leader.broken.isEmpty(); i++) {
                 var bytes = new TestReplicaMessages.Bytes(256 * 1024, i);
                 sent.add(bytes);
@@ -237,7 +240,7 @@ class ReplicationTransportTest {
                         TestReplicaMessages.push(i, bytes));
             }
 
-            await("the end", () -> !leader.broken.isEmpty());
+            await("the stream ends", () -> !leader.broken.isEmpty());
 
             assertThat(sent.size() * 256L * 1024)
                     .isLessThan(
@@ -263,8 +266,8 @@ class ReplicationTransportTest {
         return sent;
     }
 
-    /// Whether nothing moves for a second. Counts polls, so that a pause of the JVM is not taken
-    /// for that second.
+    /// Returns whether the lane stays unwritable for one second. Counts polls instead of measuring
+    /// time, so that a JVM pause does not count towards that second.
     private static boolean staysBlocked(TestReplicationPeer leader, ReplicationLane lane) {
         for (int poll = 0; poll < 200; poll++) {
             if (leader.transport.isWritable(FOLLOWER, lane, () -> {})) {

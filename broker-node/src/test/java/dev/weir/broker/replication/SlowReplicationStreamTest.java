@@ -19,7 +19,8 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAccumulator;
 
-/// A replication stream on a link that needs longer for one frame than the stream may be silent.
+/// Tests a replication stream over a throttled connection, on which one frame takes longer to
+/// transfer than the stream's inactivity timeout.
 class SlowReplicationStreamTest {
 
     private static final int LEADER = 1;
@@ -85,7 +86,7 @@ class SlowReplicationStreamTest {
         var extensionMs = new LongAccumulator(Math::max, 0);
 
         await(
-                "the end",
+                "the stream ends on both sides",
                 () -> {
                     extensionMs.accumulate(pauses.timeoutExtensionMs());
                     return !follower.broken.isEmpty() && !leader.broken.isEmpty();

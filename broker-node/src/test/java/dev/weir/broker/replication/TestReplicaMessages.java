@@ -11,7 +11,7 @@ import java.nio.ByteBuffer;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Messages as replicas send them.
+/// Creates sample replication messages for tests.
 final class TestReplicaMessages {
 
     static final TopicIdPartition PARTITION = new TopicIdPartition(new UUID(3, -4), 5);
@@ -31,7 +31,8 @@ final class TestReplicaMessages {
         return new ReplicaMessage.Push(SESSION, 2, baseOffset, batches, 14, 15);
     }
 
-    /// Bytes in memory outside of the heap, as a mapped segment's, that count their releases.
+    /// Pushed batches that are off-heap, like those of a mapped segment, and count how often they
+    /// are released.
     static final class Bytes implements PushedBatches {
 
         final AtomicInteger releases = new AtomicInteger();

@@ -28,7 +28,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/// The replication part of a node, with a real listener on loopback, and an inbox that remembers.
+/// A test peer that runs a node's replication transport with a real listener on loopback, and
+/// records the messages and link failures that it receives.
 final class TestReplicationPeer implements ReplicaInbox, ReplicationLinkMeters, AutoCloseable {
 
     static final UUID CLUSTER = new UUID(1, 1);
@@ -54,7 +55,9 @@ final class TestReplicationPeer implements ReplicaInbox, ReplicationLinkMeters, 
     private volatile Consumer<Received> handler;
     private volatile Runnable onBroken = () -> {};
 
-    /// @param addresses of all nodes; this one adds its own
+    /// Starts the peer.
+    ///
+    /// @param addresses the addresses of all nodes, to which this peer adds its own
     TestReplicationPeer(
             UUID cluster, int nodeId, UUID incarnation, Map<Integer, Endpoint> addresses) {
         this.nodeId = nodeId;
@@ -94,7 +97,6 @@ final class TestReplicationPeer implements ReplicaInbox, ReplicationLinkMeters, 
         addresses.put(nodeId, new Endpoint("127.0.0.1", server.port()));
     }
 
-    /// Where it listens.
     Endpoint address() {
         return new Endpoint("127.0.0.1", server.port());
     }
@@ -107,12 +109,13 @@ final class TestReplicationPeer implements ReplicaInbox, ReplicationLinkMeters, 
         return new ConcurrentHashMap<>();
     }
 
-    /// Takes what comes from now on; by default pushes are released at once.
+    /// Sets the handler for messages received from now on. The default handler releases pushes
+    /// immediately.
     void onReceived(Consumer<Received> next) {
         handler = next;
     }
 
-    /// Is run whenever a partition is told of a broken link.
+    /// Sets an action that runs whenever a broken link is reported for a partition.
     void onBroken(Runnable next) {
         onBroken = next;
     }
@@ -123,18 +126,18 @@ final class TestReplicationPeer implements ReplicaInbox, ReplicationLinkMeters, 
         }
     }
 
-    /// Gives back what was kept.
+    /// Releases the batches of all pushes received so far.
     void releaseAll() {
         received.forEach(TestReplicationPeer::release);
     }
 
-    /// Says something to a leader, so that there is a stream.
+    /// Sends an `OpenSession` message to a leader, which opens a stream if there is none.
     void open(int leader, ReplicationLane lane) {
         transport.send(leader, lane, TestReplicaMessages.PARTITION, TestReplicaMessages.open(lane));
     }
 
-    /// The same, and waits until it has come. In a cold or busy JVM a handshake can time out; this
-    /// then tries again, as a replica does.
+    /// Calls [#open] and waits until the leader has received the message. In a cold or busy JVM the
+    /// handshake can time out; this method then retries, as a replica does.
     void connect(TestReplicationPeer leader, ReplicationLane lane) {
         int before = leader.received.size();
         var failure = new BrokenLink(leader.nodeId, lane, TestReplicaMessages.PARTITION);
@@ -193,12 +196,12 @@ final class TestReplicationPeer implements ReplicaInbox, ReplicationLinkMeters, 
         metrics.close();
     }
 
-    /// Waits for it, at most 20 s.
+    /// Waits until the condition holds, and fails after 20 seconds.
     static void await(String description, BooleanSupplier condition) {
         long deadlineNs = System.nanoTime() + 20_000_000_000L;
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() > deadlineNs) {
-                throw new AssertionError("not in 20 s: " + description);
+                throw new AssertionError("timed out after 20 s waiting for: " + description);
             }
             Thread.onSpinWait();
             java.util.concurrent.locks.LockSupport.parkNanos(1_000_000);

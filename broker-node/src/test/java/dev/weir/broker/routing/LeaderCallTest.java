@@ -30,7 +30,8 @@ import java.util.UUID;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/// A question to leaders on other nodes, which the test answers in their place.
+/// Tests how [LeaderCall] forwards a request to a remote partition leader and retries it. The test
+/// supplies the leaders' responses.
 class LeaderCallTest {
 
     private static final long TIMEOUT_SECONDS = 20;
@@ -47,7 +48,7 @@ class LeaderCallTest {
 
         @Override
         public void executeLocal(Partition replica, LeaderCall<String> call) {
-            throw new AssertionError("no replica is here");
+            throw new AssertionError("this node hosts no replica");
         }
 
         @Override
@@ -125,7 +126,9 @@ class LeaderCallTest {
         var successor = next(sent);
         successor.response.onNext("found");
         assertThat(next(received)).isEqualTo("found");
-        assertThat(successor.context.isCancelled()).as("the answer still arrives").isFalse();
+        assertThat(successor.context.isCancelled())
+                .as("the successful call is cancelled")
+                .isFalse();
     }
 
     @Test

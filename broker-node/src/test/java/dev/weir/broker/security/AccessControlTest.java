@@ -21,6 +21,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
+/// Tests that [AccessControl] rejects unauthorized operations without revealing whether a topic
+/// exists.
 class AccessControlTest {
 
     private final List<Action> checkedActions = new ArrayList<>();

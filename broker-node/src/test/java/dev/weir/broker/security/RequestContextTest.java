@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
+/// Tests how [RequestContext] derives timeouts from the caller's deadline.
 class RequestContextTest {
 
     @Test
@@ -13,7 +14,7 @@ class RequestContextTest {
 
         assertThat(caller.timeoutMs(10_000, 100_000)).isEqualTo(54_000);
         assertThat(caller.timeoutMs(10_000, 3_000)).isEqualTo(3_000);
-        assertThat(caller.timeoutMs(70_001, 3_000)).as("too late").isEqualTo(1);
+        assertThat(caller.timeoutMs(70_001, 3_000)).as("after the deadline").isEqualTo(1);
     }
 
     @Test

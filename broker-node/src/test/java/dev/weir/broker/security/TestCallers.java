@@ -3,20 +3,22 @@ package dev.weir.broker.security;
 
 import java.net.InetSocketAddress;
 
-/// Callers as a door would make them.
+/// Creates [RequestContext] values for tests, like those that a protocol adapter creates.
 public final class TestCallers {
 
-    /// A client that waits for ever.
+    /// An anonymous client without a deadline.
     public static final RequestContext ANONYMOUS = client("anonymous", RequestContext.NO_DEADLINE);
 
     private TestCallers() {}
 
-    /// @param deadlineMs monotonic
+    /// Returns the context of a client with the principal `name`.
+    ///
+    /// @param deadlineMs the deadline on the monotonic clock
     public static RequestContext client(String name, long deadlineMs) {
         return new RequestContext(new Principal(name), "test", address(), deadlineMs, false);
     }
 
-    /// A node that calls for its client.
+    /// Returns the context of a node that forwards a request on behalf of its client.
     public static RequestContext node() {
         return new RequestContext(
                 Principal.ANONYMOUS, "test", address(), RequestContext.NO_DEADLINE, true);

@@ -37,7 +37,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// Copies from one cluster to another, asked over Kafka's protocol.
+/// Tests [KafkaMigration] between two Weir nodes. The source node stands in for a Kafka cluster and
+/// is read over the Kafka protocol.
 @Timeout(60)
 class KafkaMigrationTest {
 
@@ -116,7 +117,7 @@ class KafkaMigrationTest {
             produce("moved", "lz4", 200, 300);
             awaitQuiet(migration);
         }
-        // Begun again, it goes on where it was.
+        // A restarted migration resumes where the previous one stopped.
         produce("moved", "gzip", 300, 400);
         try (var migration = migration()) {
             migration.start(migration.plan("moved"::equals));
@@ -125,12 +126,12 @@ class KafkaMigrationTest {
 
             assertThat(migration.copyGroups().groups()).isEqualTo(1);
             assertThat(migration.verify()).isEqualTo(new PartitionVerifier.Result(370, 0, 0));
-            // Who has read on here is not moved back.
+            // A group that has consumed further in the target keeps its offset.
             targetClient.admin().alterGroupOffsets("readers", Map.of(first, 70L));
             assertThat(migration.copyGroups().warnings())
                     .singleElement()
                     .asString()
-                    .contains("readers", "read on here");
+                    .contains("readers", "is ahead of the source");
         }
         try (var reader = targetClient.reader(ReaderConfig.DEFAULT)) {
             assertThat(reader.offsetFor(first, StartPosition.EARLIEST)).isEqualTo(30);
@@ -195,8 +196,8 @@ class KafkaMigrationTest {
         }
     }
 
-    /// Records that were taken there are taken here: whatever their age, and where the topic
-    /// begins.
+    /// The target must accept every record that the source accepted, regardless of its age and of
+    /// the log start offset.
     @Test
     void copiesOldRecordsOfTopicCompactedLater() {
         sourceClient.admin().createTopic(new NewTopic("aged", 2, 1, Map.of()), false);
@@ -271,7 +272,7 @@ class KafkaMigrationTest {
         targetClient.admin().createTopic(new NewTopic("latest", 1, 1, compacted), false);
         var partition = new TopicPartition("latest", 0);
         write(sourceClient, partition, 0, "a=1", "b=1", "a=2");
-        // Here the first record of "a" is gone.
+        // The target lacks the first record with key "a", as it would after compaction.
         write(targetClient, partition, 1, "b=1", "a=2");
 
         try (var migration = migration()) {
@@ -284,7 +285,7 @@ class KafkaMigrationTest {
             write(sourceClient, partition, 4, "d=1");
             assertThatThrownBy(() -> compare(partition, 5))
                     .hasMessageContaining("offset 3")
-                    .hasMessageContaining("missing there");
+                    .hasMessageContaining("missing in the source");
         }
     }
 
@@ -299,7 +300,8 @@ class KafkaMigrationTest {
         }
     }
 
-    /// Leaves the offsets before the first one empty.
+    /// Writes one batch of `key=value` pairs at offset `from`, leaving a gap if the log ends before
+    /// it.
     private static void write(WeirClient to, TopicPartition partition, long from, String... pairs) {
         var records = new ArrayList<SimpleRecord>();
         for (var pair : pairs) {
@@ -327,7 +329,7 @@ class KafkaMigrationTest {
     private static void awaitQuiet(KafkaMigration migration) {
         while (!migration.isQuiet()) {
             assertThat(Thread.currentThread().isInterrupted())
-                    .as("%s, missing %d", migration.blocker(), migration.lag())
+                    .as("%s, lag %d", migration.blocker(), migration.lag())
                     .isFalse();
             Thread.onSpinWait();
         }
@@ -345,7 +347,7 @@ class KafkaMigrationTest {
         try (var migration = migration()) {
             assertThatThrownBy(() -> migration.plan("taken"::equals))
                     .isInstanceOf(MigrationException.class)
-                    .hasMessageContaining("written to by others");
+                    .hasMessageContaining("another client has written to it");
         }
     }
 
@@ -361,7 +363,7 @@ class KafkaMigrationTest {
         try (var migration = migration()) {
             assertThatThrownBy(() -> migration.plan("other"::equals))
                     .isInstanceOf(MigrationException.class)
-                    .hasMessageContaining("written to by others");
+                    .hasMessageContaining("another client has written to it");
         }
     }
 

@@ -17,12 +17,13 @@ import java.security.KeyStore;
 import java.util.Base64;
 import java.util.Properties;
 
-/// Every way in which Kafka's clients take keys and certificates.
+/// Tests loading keys and certificates in each form that Kafka clients accept: key store files, PEM
+/// files and inline PEM.
 class KeyStoreLoaderTest {
 
     private static final char[] PASSWORD = "secret-1".toCharArray();
 
-    /// As `openssl pkcs8 -topk8` writes it; of no use to anybody.
+    /// A key in the format of `openssl pkcs8 -topk8`, generated only for this test.
     private static final String ENCRYPTED =
             """
             -----BEGIN ENCRYPTED PRIVATE KEY-----

@@ -19,7 +19,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/// What brokers of Kafka answer, and those of Weir never do.
+/// Tests the migration with source responses that Kafka brokers send but Weir never does, using a
+/// [StubKafkaBroker].
 @Timeout(60)
 class PartitionCopierTest {
 
@@ -27,7 +28,8 @@ class PartitionCopierTest {
 
     @Test
     void waitsForRecordsBehindOpenTransaction(@TempDir Path directory) throws Exception {
-        // Committed are 100 offsets, but readers of what is committed get none of them yet.
+        // The high watermark is 100, but an open transaction hides all records from a
+        // read_committed consumer.
         var held =
                 StubKafkaBroker.with(
                         new PartitionData().setHighWatermark(100).setLastStableOffset(0));

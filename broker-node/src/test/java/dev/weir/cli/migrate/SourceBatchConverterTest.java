@@ -28,7 +28,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Against batches that Kafka's own classes make.
+/// Tests [SourceBatchConverter] with batches that are built by Kafka's own record classes.
 class SourceBatchConverterTest {
 
     private static final int MAX_BATCH_BYTES = 1 << 20;
@@ -134,8 +134,8 @@ class SourceBatchConverterTest {
         assertThat(copied(10)).containsExactly("10 a", "12 b", "end 13");
     }
 
-    /// What Kafka's cleaner does to a batch with a tombstone: its base timestamp says from now on
-    /// when the tombstone may go, and records' times are told from there.
+    /// When Kafka's log cleaner keeps a tombstone, it sets the batch's base timestamp to the delete
+    /// horizon, and the records' timestamp deltas become relative to that.
     @Test
     void keepsTimestampsOfTombstonesWithDeleteHorizon() {
         var buffer = ByteBuffer.allocate(1_000);

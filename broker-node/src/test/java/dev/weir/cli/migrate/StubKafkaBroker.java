@@ -32,15 +32,17 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 
-/// A broker that leads the one partition of one topic, and answers fetches as it is told: what no
-/// broker of Weir does.
+/// A stub Kafka broker that leads the only partition of one topic and returns scripted Fetch
+/// responses, including those that Weir never sends.
 final class StubKafkaBroker implements AutoCloseable {
 
     private final ServerSocket server;
     private final String topic;
     private final Queue<FetchResponseData> responses;
 
-    /// @param responses to fetches, in turn; the last one again and again
+    /// Starts the broker on a free loopback port.
+    ///
+    /// @param responses the Fetch responses to return, in order; the last one is repeated
     StubKafkaBroker(String topic, FetchResponseData... responses) {
         this.topic = topic;
         this.responses = new ArrayDeque<>(List.of(responses));
@@ -56,7 +58,7 @@ final class StubKafkaBroker implements AutoCloseable {
         return new HostPort("127.0.0.1", server.getLocalPort());
     }
 
-    /// An answer with one partition.
+    /// Returns a Fetch response with one partition.
     static FetchResponseData with(PartitionData partition) {
         return new FetchResponseData()
                 .setResponses(
@@ -69,7 +71,7 @@ final class StubKafkaBroker implements AutoCloseable {
                 var socket = server.accept();
                 Thread.ofVirtual().start(() -> serve(socket));
             } catch (IOException e) {
-                return; // Closed.
+                return; // The server socket was closed.
             }
         }
     }
@@ -92,7 +94,7 @@ final class StubKafkaBroker implements AutoCloseable {
                                         version));
             }
         } catch (IOException e) {
-            // The client has gone.
+            // The client has disconnected.
         }
     }
 
@@ -102,7 +104,7 @@ final class StubKafkaBroker implements AutoCloseable {
             case METADATA -> metadata();
             case LIST_OFFSETS -> firstOffset();
             case FETCH -> responses.size() > 1 ? responses.remove() : responses.element();
-            default -> throw new IllegalStateException("not known here: " + api);
+            default -> throw new IllegalStateException("unsupported API: " + api);
         };
     }
 

@@ -71,7 +71,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.regex.Pattern;
 
-/// `weir.v1.AdminService`: translates for the admin room, which decides.
+/// Implements the `weir.v1.AdminService` gRPC API. It only converts requests and responses; the
+/// admin services contain the logic.
 public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBase {
 
     private static final Pattern UUID_TEXT =
@@ -126,7 +127,8 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                         context.pool());
     }
 
-    /// As this node has it, or as it would be made.
+    /// Describes the topic from this node's metadata, or from the controller's result if the
+    /// request was validate-only or the topic is not in the image.
     private TopicDescription describeCreated(
             CommittedChange<TopicCreatedOrAltered> created, boolean validateOnly) {
         var topic = created.result();
@@ -226,7 +228,8 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                 deleteBefore(records.getBefore()));
     }
 
-    /// Nothing goes because of a field that was forgotten.
+    /// Converts the deletion bound. There is no default, so that an omitted field cannot delete
+    /// records.
     private static ReadStart deleteBefore(StartPosition before) {
         return switch (before.getPositionCase()) {
             case EARLIEST -> new ReadStart.Lookup(new OffsetQuery.Earliest());
@@ -238,8 +241,8 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                     throw new ApiException(
                             ApiError.badField(
                                     "before",
-                                    "must say which records go: offset, timestamp_ms, or latest for"
-                                            + " all that there are"));
+                                    "must specify which records to delete: an offset, a"
+                                            + " timestamp_ms, or latest for all records"));
         };
     }
 
@@ -470,7 +473,7 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
         return UUID.fromString(text);
     }
 
-    /// What a number means whose default the controller knows.
+    /// Maps protobuf's default value 0 to empty, so that the controller applies its own default.
     private static OptionalInt optionalValue(int value) {
         return value == 0 ? OptionalInt.empty() : OptionalInt.of(value);
     }
@@ -484,7 +487,9 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
             if (changes.put(key, Optional.empty()) != null) {
                 throw new ApiException(
                         ApiError.badField(
-                                "remove", "names a key twice: " + MessageSanitizer.quote(key)));
+                                "remove",
+                                "contains a key that is already being set or removed: "
+                                        + MessageSanitizer.quote(key)));
             }
         }
         return changes;

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Configuration in the words of the API. Stateless.
+/// Converts configuration values to and from their form in the gRPC API.
 final class ConfigMessages {
 
     private ConfigMessages() {}
@@ -58,9 +58,10 @@ final class ConfigMessages {
             throw new ApiException(
                     ApiError.of(
                             ErrorReason.INVALID_CONFIG,
-                            key
-                                    + " cannot be "
+                            "invalid value "
                                     + MessageSanitizer.quote(value)
+                                    + " for "
+                                    + key
                                     + ": "
                                     + e.getMessage()));
         }

@@ -9,16 +9,15 @@ import dev.weir.broker.routing.PartitionRouter;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// What a node knows when somebody asks why.
+/// The dependencies of the gRPC handler behind `weir explain`, which diagnoses partitions, records
+/// and groups.
 ///
-/// @param nodeId this node
-/// @param metadata image, controller, configuration
-/// @param router finds partitions
-/// @param forwarding for what other nodes lead
-/// @param groups finds groups' coordinators
-/// @param oldestFlushMs age of the oldest flush under way on this node, in milliseconds; 0 if there
-///   is none
-/// @param clockWarning why nothing is removed for its age on this node now; empty: it is
+/// @param nodeId the id of this node
+/// @param forwarding used for partitions that other nodes lead
+/// @param groups locates group coordinators
+/// @param oldestFlushMs the age of the oldest flush in progress on this node, in milliseconds; 0 if
+///   there is none
+/// @param clockWarning why time-based retention is suspended on this node; empty if it is not
 public record ExplainContext(
         int nodeId,
         MetadataContext metadata,

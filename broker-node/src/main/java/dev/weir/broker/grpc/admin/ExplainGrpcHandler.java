@@ -45,11 +45,15 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/// `weir.v1.ExplainService`: gathers the facts, which `explain.core` judges. The leader is asked;
-/// where there is none, or it does not answer soon, this node tells what the metadata say.
+/// Implements the `weir.v1.ExplainService` gRPC API, which diagnoses a partition, a record, a group
+/// or the cluster. It gathers the state that `explain.core` evaluates.
+///
+/// Partition and record requests are forwarded to the leader. If there is none or it does not
+/// respond in time, this node responds from the metadata alone.
 public final class ExplainGrpcHandler extends ExplainServiceGrpc.ExplainServiceImplBase {
 
-    /// How long a leader may take: a person waits, and silence is an answer too.
+    /// The timeout for the leader's response. It is short because a user is waiting, and an
+    /// unresponsive leader is itself a finding.
     static final long LEADER_TIMEOUT_MS = 3_000;
 
     private final ExplainContext context;
@@ -58,7 +62,9 @@ public final class ExplainGrpcHandler extends ExplainServiceGrpc.ExplainServiceI
     private final Function<RequestContext, CompletionStage<ClusterHealth>> health;
     private final UnaryCallExecutor calls;
 
-    /// @param health looks at the whole cluster for a caller
+    /// Creates the handler.
+    ///
+    /// @param health evaluates the cluster's health on behalf of a caller
     public ExplainGrpcHandler(
             ExplainContext context,
             Function<RequestContext, CompletionStage<ClusterHealth>> health) {
@@ -150,17 +156,17 @@ public final class ExplainGrpcHandler extends ExplainServiceGrpc.ExplainServiceI
                 responseObserver, caller -> health.apply(caller).thenApply(messages::cluster));
     }
 
-    /// One call's part of the way.
+    /// The steps that differ between partition and record requests.
     private interface Explainer<A> {
 
-        /// What there is to say on the leader's node.
+        /// Builds the response on the leader's node.
         CompletionStage<A> explainOnLeader(
                 Partition leader, PartitionFacts facts, ReplicaReport report);
 
-        /// What there is to say without the leader.
+        /// Builds the response when the leader is unavailable.
         A explainWithoutLeader(PartitionFacts facts);
 
-        /// Asks the leader's node.
+        /// Forwards the request to the leader's node.
         void forwardTo(Channel leader, StreamObserver<A> observer);
     }
 
@@ -174,7 +180,7 @@ public final class ExplainGrpcHandler extends ExplainServiceGrpc.ExplainServiceI
                     context.router().replica(id, OptionalInt.empty()), errors, explainer);
         }
         if (topic.partitions().get(partition).leader().isEmpty()) {
-            var noLeader = new LeaderReport.Unavailable("there is none");
+            var noLeader = new LeaderReport.Unavailable("the partition has no leader");
             return CompletableFuture.completedStage(
                     explainer.explainWithoutLeader(facts(id, noLeader)));
         }
@@ -221,7 +227,7 @@ public final class ExplainGrpcHandler extends ExplainServiceGrpc.ExplainServiceI
                         });
     }
 
-    /// @return fails with `NOT_LEADER` where the replica does not lead
+    /// Builds the response from the local replica. Fails with `NOT_LEADER` if it is not the leader.
     private <A> CompletionStage<A> explainLocally(
             Partition replica, PartitionErrors errors, Explainer<A> explainer) {
         return replica.report()
@@ -263,13 +269,13 @@ public final class ExplainGrpcHandler extends ExplainServiceGrpc.ExplainServiceI
                 leader);
     }
 
-    /// Why the leader told nothing. A defect is no reason, and goes on as it is.
+    /// Describes why a leader or coordinator gave no report. Rethrows unexpected exceptions.
     static String describeFailure(Throwable failure) {
         return switch (UnaryCallExecutor.unwrap(failure)) {
-            case TimeoutException _ -> "it does not answer";
-            case RejectedExecutionException _ -> "it has more to do than it can queue";
+            case TimeoutException _ -> "the request timed out";
+            case RejectedExecutionException _ -> "the request queue is full";
             case ApiException rejection when rejection.error().reason() == ErrorReason.NO_LEADER ->
-                    "it does not answer";
+                    "the request timed out";
             case ApiException rejection -> rejection.error().message();
             case Throwable defect -> throw new CompletionException(defect);
         };

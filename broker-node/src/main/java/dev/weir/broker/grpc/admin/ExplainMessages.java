@@ -34,9 +34,9 @@ import dev.weir.replica.core.ReplicaReport;
 import java.util.List;
 import java.util.Map;
 
-/// Explanations, in the words of the API.
+/// Builds the protobuf responses of `ExplainService` from diagnostic findings.
 ///
-/// @param nodeId the node that judges
+/// @param nodeId the id of this node, which is included in each response
 record ExplainMessages(int nodeId) {
 
     private static final String CODE_PREFIX = "FINDING_CODE_";
@@ -55,12 +55,14 @@ record ExplainMessages(int nodeId) {
         return message.build();
     }
 
-    /// Of a record of which nobody can tell.
+    /// Builds the response for a record whose leader is unavailable.
     ExplainRecordResponse record(PartitionFacts facts) {
         return record(facts, PartitionFindings.of(facts)).build();
     }
 
-    /// @param content what the leader has there
+    /// Builds the response for a record.
+    ///
+    /// @param content what the leader's log contains at `offset`
     ExplainRecordResponse record(
             PartitionFacts facts, ReplicaReport report, long offset, OffsetInspection content) {
         var message =
@@ -83,7 +85,9 @@ record ExplainMessages(int nodeId) {
         return message.build();
     }
 
-    /// @param offset of the metadata that it was judged by
+    /// Builds the response for a group that could not be described.
+    ///
+    /// @param offset the metadata offset on which the findings are based
     ExplainGroupResponse group(List<Finding> findings, long offset) {
         return ExplainGroupResponse.newBuilder()
                 .addAllFindings(findings(findings))
@@ -92,7 +96,9 @@ record ExplainMessages(int nodeId) {
                 .build();
     }
 
-    /// @param bounds by the ids that the facts have them by, too
+    /// Builds the response for a group, including its description.
+    ///
+    /// @param bounds the same log bounds as in `facts`
     ExplainGroupResponse group(GroupFacts facts, Map<TopicIdPartition, LogBounds> bounds) {
         var group =
                 GroupDetails.of(facts.group(), nodeId, facts.image())
@@ -131,7 +137,7 @@ record ExplainMessages(int nodeId) {
                 case GROUP -> findingMessage.setGroup(name);
                 case NODE -> findingMessage.setNode(Integer.parseInt(name));
                 case CLUSTER -> {
-                    // It has no name.
+                    // The cluster needs no name.
                 }
             }
             if (finding.sinceMs() > 0) {

@@ -29,8 +29,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
-/// Explains groups: the coordinator's node gathers the facts and judges. Where there is none, or it
-/// does not answer soon, the node that was asked says so.
+/// Handles `ExplainGroup` requests, which diagnose a consumer group on its coordinator's node. If
+/// there is no coordinator or it does not respond in time, the receiving node reports that as a
+/// finding.
 final class GroupExplainer {
 
     private final ExplainContext context;
@@ -50,7 +51,7 @@ final class GroupExplainer {
         var group = GroupMembershipMessages.requireGroupName(request.getGroup());
         context.groups().access().requireGroup(caller, Operation.DESCRIBE, group);
         if (OffsetsTopic.find(image()).isEmpty()) {
-            // There is nobody to ask.
+            // Without the offsets topic, no group exists.
             return CompletableFuture.completedStage(explainUnknownGroup(group));
         }
         long waitMs = caller.timeoutMs(StreamTimer.nowMs(), ExplainGrpcHandler.LEADER_TIMEOUT_MS);
@@ -91,7 +92,7 @@ final class GroupExplainer {
         return messages.group(GroupFindings.unknown(group, offsetsRetention()), image().offset());
     }
 
-    /// What there is to say without a coordinator.
+    /// Builds the response after the request to the coordinator has failed.
     private ExplainGroupResponse explainWithoutCoordinator(String group, Throwable failure) {
         if (UnaryCallExecutor.unwrap(failure) instanceof ApiException rejection
                 && rejection.error().reason() == ErrorReason.UNKNOWN_GROUP) {
@@ -106,7 +107,7 @@ final class GroupExplainer {
                 image.offset());
     }
 
-    /// The coordinator's thread has other groups to see to.
+    /// Evaluates the group on the pool, to keep the coordinator's thread free for other groups.
     private CompletionStage<ExplainGroupResponse> evaluate(
             GroupSnapshot group, Principal principal) {
         var now = new GroupTime(StreamTimer.nowMs(), System.currentTimeMillis());

@@ -12,18 +12,15 @@ import dev.weir.replica.storage.PartitionRegistry;
 
 import java.util.concurrent.Executor;
 
-/// What metadata and admin calls of a node share.
+/// The dependencies shared by a node's metadata and admin gRPC handlers.
 ///
-/// @param metadata image, past, controller
-/// @param partitions the node's replicas
-/// @param assignedOffset how far the replicas follow the image
-/// @param access what callers may do
-/// @param configs what counts of all that is configured
-/// @param limits what callers are held to and told
-/// @param pool small and bounded; for what may take milliseconds
-/// @param watchers encodes what watches send; never full
-/// @param streams the node's open streams
-/// @param meters counts
+/// @param metadata provides the metadata image, its history and access to the controller
+/// @param partitions the replicas on this node
+/// @param assignedOffset the metadata offset that has been applied to the replicas
+/// @param configs resolves effective configuration values
+/// @param limits the limits that are enforced and advertised to clients
+/// @param pool a small bounded pool for work that may take milliseconds
+/// @param watchers encodes the responses of metadata watches; sized so that it never rejects a task
 public record MetadataContext(
         MetadataSource metadata,
         PartitionRegistry partitions,

@@ -18,13 +18,16 @@ import dev.weir.metadata.record.ProducerIdsAllocated;
 
 import java.util.Optional;
 
-/// One change of the image, in the words of the API. Stateless.
+/// Converts a change of the metadata image to the `MetadataDelta` protobuf message that metadata
+/// watches send.
 final class MetadataDeltaMessages {
 
     private MetadataDeltaMessages() {}
 
+    /// Converts one delta.
+    ///
     /// @param image the image after the change
-    /// @param appliedAtMs wall time, milliseconds since the Unix epoch
+    /// @param appliedAtMs when the change was applied, in epoch milliseconds
     static MetadataDelta delta(ClusterImage image, ImageDelta delta, long appliedAtMs) {
         var message = MetadataDelta.newBuilder().setAppliedAtMs(appliedAtMs);
         delta.deletedTopics()
@@ -86,7 +89,7 @@ final class MetadataDeltaMessages {
                                                                         image))));
     }
 
-    /// What the delta's sets do not say in full.
+    /// Converts the metadata records whose details are not in the delta's sets of changed ids.
     private static Optional<MetadataChange.Builder> fromRecord(
             ClusterImage image, MetadataRecord change) {
         return switch (change) {

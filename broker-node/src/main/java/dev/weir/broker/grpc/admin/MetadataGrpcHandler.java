@@ -55,10 +55,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// `weir.v1.MetadataService`.
+/// Implements the `weir.v1.MetadataService` gRPC API: read-only descriptions of topics, brokers and
+/// the quorum, and streaming watches of metadata changes.
 public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServiceImplBase {
 
-    /// Watches at a time: each keeps a bounded queue.
+    /// The maximum number of concurrent watches on a node. Each holds a bounded queue.
     public static final int MAX_WATCHES = 1_000;
 
     private final MetadataContext context;
@@ -238,7 +239,7 @@ public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServi
                 });
     }
 
-    /// With what the nodes say of themselves.
+    /// Describes the cluster, including the version and clock offset of each node that responded.
     private DescribeClusterResponse cluster(
             ClusterImage image, Map<Integer, NodeInfoClient.NodeResponse> responses) {
         var response = cluster(image).toBuilder();
@@ -330,11 +331,11 @@ public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServi
                                             ErrorReason.METADATA_OFFSET_UNAVAILABLE,
                                             "metadata offset "
                                                     + offset
-                                                    + " cannot be shown; offsets "
+                                                    + " is not available; the available offsets are"
+                                                    + " "
                                                     + earliest
                                                     + " to "
-                                                    + latest
-                                                    + " can")
+                                                    + latest)
                                     .with("earliest", earliest)
                                     .with("latest", latest));
         };
@@ -353,8 +354,10 @@ public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServi
                 throw new ApiException(
                         ApiError.of(
                                         ErrorReason.WATCH_LIMIT,
-                                        "this node serves " + MAX_WATCHES + " watches already")
-                                .withViolation("watches", "at most " + MAX_WATCHES + " a node"));
+                                        "this node has reached its limit of "
+                                                + MAX_WATCHES
+                                                + " metadata watches")
+                                .withViolation("watches", "at most " + MAX_WATCHES + " per node"));
             }
         } catch (ApiException e) {
             calls.reject(responseObserver, e.error());
@@ -373,7 +376,7 @@ public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServi
         context.access().requireCluster(caller, Operation.DESCRIBE);
     }
 
-    /// The newest image, or the first one that is new enough.
+    /// Returns the latest image, first waiting for it to reach offset `minimum` if one is given.
     private CompletionStage<ClusterImage> awaitImage(
             RequestContext caller, boolean hasMinimum, long minimum) {
         if (!hasMinimum || minimum <= context.metadata().image().offset()) {
@@ -393,10 +396,10 @@ public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServi
             throw new ApiException(
                     ApiError.of(
                                     ErrorReason.METADATA_OFFSET_NOT_REACHED,
-                                    "this node's metadata is at offset "
-                                            + offset
-                                            + ", not yet at "
-                                            + minimum)
+                                    "timed out waiting for metadata offset "
+                                            + minimum
+                                            + "; this node is at offset "
+                                            + offset)
                             .with("latest", offset));
         }
         throw new ApiException(StreamErrors.stopping());

@@ -23,7 +23,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/// The image, in the words of the API. Stateless.
+/// Converts the cluster metadata image and its parts (topics, partitions, brokers, configuration)
+/// to protobuf messages.
 public final class MetadataImageMessages {
 
     private MetadataImageMessages() {}
@@ -83,7 +84,7 @@ public final class MetadataImageMessages {
                 .build();
     }
 
-    /// @param first number of the first of these partitions
+    /// Converts consecutive partitions, numbering them from `first`.
     static List<PartitionDescription> partitions(
             List<PartitionState> states, int first, ClusterImage image) {
         var messages = new ArrayList<PartitionDescription>(states.size());

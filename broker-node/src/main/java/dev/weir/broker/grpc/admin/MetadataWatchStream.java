@@ -22,11 +22,11 @@ import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.RejectedExecutionException;
 
-/// One metadata watch: polls while the transport takes more, so a slow reader costs no more than
-/// the watch's own bounded queue.
+/// Handles one `WatchMetadata` gRPC stream, which sends metadata snapshots and deltas to a client.
+/// It sends only while the transport is ready, so a slow client costs no more than the watch's
+/// bounded queue.
 ///
-/// **Threading:** events run one at a time on the watchers' thread, because images take long to
-/// encode.
+/// Events run serially on the watcher thread, because encoding an image is slow.
 final class MetadataWatchStream implements OpenStreamRegistry.Stream {
 
     private static final Logger LOG = LoggerFactory.getLogger(MetadataWatchStream.class);
@@ -39,7 +39,9 @@ final class MetadataWatchStream implements OpenStreamRegistry.Stream {
     private @Nullable ImageWatch watch;
     private boolean ended;
 
-    /// @param onEnd run once, when the stream is over
+    /// Creates the stream.
+    ///
+    /// @param onEnd run once, when the stream ends
     MetadataWatchStream(
             MetadataContext context,
             UUID clusterId,
@@ -52,7 +54,9 @@ final class MetadataWatchStream implements OpenStreamRegistry.Stream {
         this.serialExecutor = new SerialExecutor(context.watchers());
     }
 
-    /// @param afterOffset the last offset that the reader has seen
+    /// Starts the watch.
+    ///
+    /// @param afterOffset the last metadata offset that the client has seen, if any
     void start(OptionalLong afterOffset) {
         call.setOnReadyHandler(() -> submit(this::send));
         call.setOnCancelHandler(() -> submit(this::close));
@@ -67,12 +71,14 @@ final class MetadataWatchStream implements OpenStreamRegistry.Stream {
                 });
     }
 
-    /// The caller may be the thread that applies metadata, which a throw would halt the node from.
+    /// Queues an event. Must not throw: the caller may be the thread that applies metadata, where
+    /// an exception halts the node.
     private void submit(Runnable event) {
         try {
             serialExecutor.run(event);
         } catch (RejectedExecutionException closing) {
-            LOG.debug("a watch hears nothing more: the node stops", closing);
+            LOG.debug(
+                    "Dropping a metadata watch event because this node is shutting down", closing);
         }
     }
 
@@ -113,8 +119,9 @@ final class MetadataWatchStream implements OpenStreamRegistry.Stream {
                                 case TOO_SLOW ->
                                         ApiError.of(
                                                 ErrorReason.WATCH_TOO_SLOW,
-                                                "more changes waited than a watch may leave unread;"
-                                                    + " watch again after the last offset seen");
+                                                "the watch fell too far behind the metadata"
+                                                    + " changes; start a new watch after the last"
+                                                    + " offset received");
                                 case CLOSING -> StreamErrors.stopping();
                             });
         }
@@ -124,7 +131,7 @@ final class MetadataWatchStream implements OpenStreamRegistry.Stream {
         try {
             call.onNext(response);
         } catch (IllegalStateException | StatusRuntimeException closed) {
-            // The call ended under our hands.
+            // The call ended concurrently.
             close();
         }
     }
@@ -135,7 +142,10 @@ final class MetadataWatchStream implements OpenStreamRegistry.Stream {
             try {
                 call.onError(ApiErrorMapper.toException(error));
             } catch (IllegalStateException | RejectedExecutionException closed) {
-                LOG.debug("a watch hears no reason: its connection is gone", closed);
+                LOG.debug(
+                        "Cannot send the error to a metadata watch because its connection is"
+                                + " closed",
+                        closed);
             }
         }
     }

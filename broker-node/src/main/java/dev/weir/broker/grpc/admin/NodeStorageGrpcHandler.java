@@ -16,7 +16,9 @@ import io.grpc.stub.StreamObserver;
 
 import java.util.Map;
 
-/// Serves this node's [NodeStorage] to other nodes, on the internal listener only. Thread-safe.
+/// The internal gRPC service through which other nodes estimate how much data a retention change
+/// would delete on this node, and list or delete its orphaned partitions. Delegates to
+/// [NodeStorage]. Thread-safe.
 public final class NodeStorageGrpcHandler
         extends NodeStorageServiceGrpc.NodeStorageServiceImplBase {
 

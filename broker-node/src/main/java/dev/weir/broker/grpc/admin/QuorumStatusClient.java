@@ -16,7 +16,8 @@ import dev.weir.metadata.quorum.QuorumStatus.Progress;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// Encodes `DescribeQuorum` responses, and uses the same RPC to query other nodes. Thread-safe.
+/// Queries other nodes for their metadata quorum status with the `DescribeQuorum` RPC, and builds
+/// that RPC's responses. Thread-safe.
 public record QuorumStatusClient(NodeInfoClient nodeClient)
         implements QuorumReplicationService.Peers {
 

@@ -27,9 +27,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 
-/// The [NodeStorage] of another node, reached through its internal listener. Thread-safe.
+/// A gRPC client for another node's [NodeStorage]: estimates how much data a retention change would
+/// delete there, and lists or deletes its orphaned partitions. Thread-safe.
 ///
-/// @param timeoutMs the deadline of each call
+/// @param timeoutMs the timeout of each call
 public record RemoteNodeStorage(PeerChannels peers, int nodeId, long timeoutMs)
         implements NodeStorage {
 

@@ -39,7 +39,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.IntFunction;
 
-/// Implements `weir.internal.v1.ReplicaSalvageService`, and calls it on other nodes. Thread-safe.
+/// The server and client of the internal gRPC service that salvages a partition with no intact
+/// replica. Its RPCs scan a replica, read the intact ranges, and rebuild one replica from them.
+/// Thread-safe.
 public final class ReplicaSalvageGrpcHandler
         extends ReplicaSalvageServiceGrpc.ReplicaSalvageServiceImplBase {
 
@@ -115,7 +117,10 @@ public final class ReplicaSalvageGrpcHandler
                             context.partitions()
                                     .salvage(SalvageMessages.partition(partition))
                                     .orElseThrow(
-                                            () -> failure("the replica is in no usable directory"));
+                                            () ->
+                                                    failure(
+                                                            "the replica is not in any usable data"
+                                                                    + " directory"));
                     return step.apply(replica, caller)
                             .exceptionally(
                                     cause -> {
@@ -165,7 +170,7 @@ public final class ReplicaSalvageGrpcHandler
                     .thenApply(response -> response.getRecordBatches().asReadOnlyByteBuffer());
         }
 
-        /// The remote node reaches the other replicas by itself.
+        /// Ignores `replicas`, because the remote node connects to the other replicas itself.
         @Override
         public CompletableFuture<Void> rebuild(
                 int leaderEpoch, SalvagePlan plan, IntFunction<ReplicaSalvage> replicas) {

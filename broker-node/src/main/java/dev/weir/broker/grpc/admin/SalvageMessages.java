@@ -18,7 +18,8 @@ import dev.weir.log.salvage.SalvagePlan;
 import dev.weir.log.salvage.SalvageSummary;
 import dev.weir.replica.ReplicaSalvage;
 
-/// Converts between the messages of a salvage and the values of the log engine.
+/// Converts the scan results and plans of a partition salvage (rebuilding a replica from the intact
+/// parts of corrupt ones) to and from protobuf messages.
 final class SalvageMessages {
 
     private SalvageMessages() {}

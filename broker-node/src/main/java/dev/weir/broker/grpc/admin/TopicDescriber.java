@@ -14,15 +14,16 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.replica.storage.PartitionRegistry;
 
-/// Topics in full: the image's part and, of partitions that this node leads, the log's part.
+/// Builds the gRPC description of a topic: its configuration and partition states, plus the log
+/// start offset and high watermark of the partitions that this node leads.
 ///
-/// @param partitions the node's replicas
-/// @param access what callers may do
-/// @param configs what counts of all that is configured
+/// @param partitions the replicas on this node
 public record TopicDescriber(
         PartitionRegistry partitions, AccessControl access, EffectiveConfigs configs) {
 
-    /// @throws ApiException as [AccessControl#resolveTopic]
+    /// Resolves and describes the topic in a request.
+    ///
+    /// @throws ApiException see [AccessControl#resolveTopic]
     TopicDescription describe(ClusterImage image, TopicRef ref, RequestContext caller) {
         return describe(
                 image, access.resolveTopic(image, TopicRefs.key(ref), caller, Operation.DESCRIBE));

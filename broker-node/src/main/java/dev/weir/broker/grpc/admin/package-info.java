@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// `AdminService`, `MetadataService` and `ExplainService`, and how their answers look.
-///
-/// A view turns values of the cluster's image into messages.
+/// The gRPC handlers of `AdminService`, `MetadataService` and `ExplainService`, and the classes
+/// that convert cluster metadata and service results to protobuf messages.
 @NullMarked
 package dev.weir.broker.grpc.admin;
 

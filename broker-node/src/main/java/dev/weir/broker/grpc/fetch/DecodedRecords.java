@@ -15,25 +15,26 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 
-/// Decodes stored batches for readers that want records: control batches and what lies below the
-/// wanted offset are left out. A batch is decompressed only as far as records are taken from it, so
-/// an answer needs memory for itself, not for the batch.
+/// The records decoded from stored batches for one `Read` response. Control batches and records
+/// below the requested offset are skipped.
 ///
-/// @param records at most as many as asked for
-/// @param nextOffset where the next read goes on
+/// A batch is decompressed only as far as needed, so memory use depends on the size of the response
+/// and not on that of the batch.
+///
+/// @param nextOffset the offset at which the next read continues
 public record DecodedRecords(List<StoredRecord> records, long nextOffset) {
 
-    /// What one answer may hold.
+    /// The limits of one response.
     ///
-    /// @param records how many
-    /// @param bytes of keys, values and headers; a single larger record is given alone
+    /// @param records the maximum number of records
+    /// @param bytes the maximum size of keys, values and headers; a larger record is returned alone
     record Limits(int records, int bytes) {}
 
-    /// Decodes until a limit is reached. A batch that cannot be decoded ends the answer before it,
-    /// and is an error where it is the first.
+    /// Decodes records until a limit is reached or a batch is corrupt.
     ///
-    /// @param fromOffset first offset wanted
-    /// @throws ApiException `STORED_BATCH_CORRUPT`
+    /// @param fromOffset the first offset to return, inclusive
+    /// @throws ApiException `STORED_BATCH_CORRUPT` if a batch is corrupt and no record precedes the
+    ///   corruption
     static DecodedRecords decode(
             LogSlice slice, long fromOffset, Limits limits, PartitionErrors errors) {
         var decoder = new Decoder(fromOffset, limits);
@@ -76,7 +77,7 @@ public record DecodedRecords(List<StoredRecord> records, long nextOffset) {
             next = Math.max(next, batch.nextOffset());
         }
 
-        /// @return whether the next batch may be taken
+        /// Adds the batch's records. Returns false if a limit was reached before its end.
         boolean add(RecordBatch batch) {
             try (var reader = RecordReader.open(batch)) {
                 while (reader.hasNext()) {

@@ -40,7 +40,8 @@ import org.jspecify.annotations.Nullable;
 import java.util.OptionalInt;
 import java.util.function.Consumer;
 
-/// `weir.v1.FetchService`. Nothing here blocks.
+/// Implements the `weir.v1.FetchService` gRPC API: fetch streams, single reads, offset lookups and
+/// record searches. Requests for partitions led by other nodes are forwarded. Never blocks.
 public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBase {
 
     private final FetchContext context;
@@ -49,7 +50,7 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
         this.context = context;
     }
 
-    /// Serves `Fetch`, whose answers are written by [FetchResponseMarshaller].
+    /// Opens a `Fetch` stream, whose responses are serialized by [FetchResponseMarshaller].
     public StreamObserver<FetchRequest> open(
             StreamObserver<ZeroCopyFetchResponse> responseObserver) {
         var call = (ServerCallStreamObserver<ZeroCopyFetchResponse>) responseObserver;
@@ -186,7 +187,7 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
         }
     }
 
-    /// What a request names.
+    /// The unresolved partition and leader epoch of a request, and the operation to authorize.
     private record RequestTarget(
             TopicRef topic, int partition, Operation operation, OptionalInt leaderEpoch) {}
 
@@ -201,7 +202,8 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
                 nowMs + caller.timeoutMs(nowMs, ApiLimits.ACK_TIMEOUT_MS + waitMs));
     }
 
-    /// Another node's question is answered here or not at all.
+    /// Runs the query on the partition's leader. A request that was already forwarded is executed
+    /// only locally.
     ///
     /// @param onEnded run when the response has been sent or the call is cancelled
     private <A> void start(

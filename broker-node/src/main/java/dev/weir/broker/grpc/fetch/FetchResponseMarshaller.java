@@ -19,18 +19,18 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 
-/// Writes answers so that batches go from the log's mapping to the socket without a copy. On the
-/// wire they are ordinary `FetchResponse`s.
+/// A gRPC marshaller that sends record batches from the memory-mapped log to the socket without
+/// copying them. On the wire, the messages are ordinary `FetchResponse`s.
 public final class FetchResponseMarshaller implements Marshaller<ZeroCopyFetchResponse> {
 
-    /// Less than this is copied in no time.
+    /// Smaller payloads are cheap enough to copy.
     static final int MIN_ZERO_COPY_BYTES = 4 * 1024;
 
     private static final int MAX_FIELD_PREFIX_BYTES = 10;
 
     private final Marshaller<FetchResponse> delegate;
 
-    /// @param delegate the generated one
+    /// Wraps the generated marshaller `delegate`.
     public FetchResponseMarshaller(Marshaller<FetchResponse> delegate) {
         this.delegate = delegate;
     }
@@ -41,7 +41,7 @@ public final class FetchResponseMarshaller implements Marshaller<ZeroCopyFetchRe
         if (message == ZeroCopyFetchResponse.RESET) {
             // gRPC resets a stream whose marshaller throws.
             throw Status.CANCELLED
-                    .withDescription("the consumer does not read its fetch stream")
+                    .withDescription("the consumer is not reading its fetch stream")
                     .asRuntimeException();
         }
         var batches = message.batches();
@@ -64,7 +64,7 @@ public final class FetchResponseMarshaller implements Marshaller<ZeroCopyFetchRe
                 .build();
     }
 
-    /// Of no known length, because gRPC would take its own buffer first otherwise.
+    /// Deliberately not `KnownLength`, because gRPC would then allocate its own buffer first.
     private final class ZeroCopyStream extends InputStream implements Drainable {
 
         private final FetchResponse response;
@@ -95,7 +95,8 @@ public final class FetchResponseMarshaller implements Marshaller<ZeroCopyFetchRe
             return size;
         }
 
-        /// The response, and the tag and the length of its last field.
+        /// Serializes everything before the batches: the other fields, and the tag and length of
+        /// `record_batches`.
         private ByteBuffer prefix() throws IOException {
             var prefix = ByteBuffer.allocate(response.getSerializedSize() + MAX_FIELD_PREFIX_BYTES);
             var out = CodedOutputStream.newInstance(prefix);

@@ -39,21 +39,21 @@ import org.slf4j.LoggerFactory;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 
-/// One fetch stream: subscriptions take turns, and one push is under way at a time.
+/// Handles one gRPC fetch stream. Pushes record batches for the client's subscriptions in
+/// round-robin order, one response at a time, under credit-based flow control.
 ///
 /// ```
-///              fetch without waiting           nothing there
-///   ready ───────────────────────────▶ turn ─────────────────▶ parked at the partition
+///              fetch without waiting              no data
+///   ready ───────────────────────────▶ active ─────────────────▶ parked at the partition
 ///     ▲                                  │                        │
 ///     └──────────── pushed ◀─────────────┴────────────────────────┘  data committed
 /// ```
 ///
-/// A push needs credit and a transport that takes more; what arrives for a parked subscription when
-/// there is none is let go and read again at its turn. So a reader that never reads holds no batch
-/// in memory, and a busy partition does not starve the others.
+/// A push requires credit and a ready transport. If data arrives for a parked subscription when it
+/// cannot be pushed, the data is released and read again later. A client that stops reading
+/// therefore holds no batches in memory, and a busy partition does not starve the others.
 ///
-/// **Threading:** all state is touched in [SerialExecutor] only; whoever brings an event may run
-/// it.
+/// All state is accessed through a [SerialExecutor], on the threads that submit events.
 final class FetchStream implements StreamObserver<FetchRequest>, OpenStreamRegistry.Stream {
 
     private static final Logger LOG = LoggerFactory.getLogger(FetchStream.class);
@@ -149,7 +149,7 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreamRegis
         submit(() -> fail(StreamErrors.stopping()));
     }
 
-    /// Every event ends by pushing what can be pushed.
+    /// Runs an event serially, then pushes whatever can be pushed.
     private void submit(Runnable event) {
         serialExecutor.run(
                 () -> {
@@ -164,7 +164,8 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreamRegis
                 });
     }
 
-    /// Requests are read only while answers are: errors of a flood of them cannot pile up.
+    /// Reads the next request only while the client reads responses, so that error responses to a
+    /// flood of requests cannot accumulate.
     private void resumeInbound() {
         if (inboundPaused && !ended && call.isReady()) {
             inboundPaused = false;
@@ -220,7 +221,7 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreamRegis
         }
     }
 
-    /// A replica here reads for it, from the start or from where it stands.
+    /// Serves the subscription from a local replica, resolving its start offset first if necessary.
     private void serve(FetchSubscription subscription, Partition replica) {
         subscription.setReplica(replica);
         if (subscription.isStarted()) {
@@ -235,7 +236,7 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreamRegis
         if (subscription != null) {
             subscription.end();
             forwarded.remove(subscription);
-            // A stream without credit never takes it from the queue.
+            // Without credit the queue is never drained, so remove the subscription here.
             ready.remove(subscription);
             if (subscription == active) {
                 active = null;
@@ -285,7 +286,8 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreamRegis
             return;
         }
         if (hasRecords) {
-            // Only now: who waits costs nothing anywhere.
+            // Redirect only once there are records, because a parked subscription costs nothing on
+            // any node.
             var rack = subscription.source().rack();
             var preferredReplica =
                     context.router().preferredReadReplica(subscription.partition(), rack);
@@ -335,7 +337,7 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreamRegis
         reject(subscription.id(), error);
     }
 
-    /// Leaves it to a replica that is nearer to the reader.
+    /// Ends the subscription and redirects the consumer to its preferred read replica.
     private void redirectToReplica(FetchSubscription subscription, PreferredReadReplica replica) {
         remove(subscription);
         send(
@@ -375,12 +377,14 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreamRegis
         try {
             call.onNext(message);
         } catch (IllegalStateException | StatusRuntimeException closed) {
-            // The call ended under our hands.
+            // The call ended concurrently.
             close();
         } catch (InternalError unreadable) {
-            // A mapped page could not be read. gRPC has closed the call; the reader comes back and
-            // is served through the channel, or told what is damaged.
-            LOG.error("A mapped segment could not be read", unreadable);
+            // A mapped page could not be read, and gRPC has closed the call. When the consumer
+            // reconnects, it is served through the file channel or gets a corruption error.
+            LOG.error(
+                    "Closing a fetch stream because a memory-mapped log segment could not be read",
+                    unreadable);
             close();
         }
     }
@@ -416,7 +420,7 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreamRegis
         close();
     }
 
-    /// The transport has sent or dropped everything.
+    /// Releases the memory once the transport has sent or dropped everything.
     private void onCallEnded() {
         close();
         unsent.close();
@@ -437,8 +441,9 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreamRegis
         active = null;
     }
 
-    /// A replica here does not serve it. Perhaps another node leads by now; who wants a follower's
-    /// goes there by himself.
+    /// Handles an error from the local replica. After a leadership error the subscription is
+    /// rerouted, unless it was forwarded by another node or reads from a follower; those clients
+    /// find the right node themselves.
     private void onLocalRejection(FetchSubscription subscription, ApiError error) {
         boolean isLocalOnly = caller.isForwarded() || subscription.source().isFollower();
         if (!isLocalOnly && LeaderErrors.isLeadershipError(error.reason())) {
@@ -448,7 +453,7 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreamRegis
         }
     }
 
-    /// What [FetchForwarder] and [StartOffsetResolver] see of the stream.
+    /// The callbacks through which [FetchForwarder] and [StartOffsetResolver] access this stream.
     private final class StreamHost
             implements FetchForwarder.StreamCallbacks, StartOffsetResolver.StreamCallbacks {
 
@@ -470,7 +475,7 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreamRegis
             ready.add(subscription);
         }
 
-        /// The first answer says where it begins, even when there is nothing to read.
+        /// Sends the first response, which reports the start offset even if there are no records.
         @Override
         public void onStarted(FetchSubscription subscription, ReadBounds bounds) {
             var response =

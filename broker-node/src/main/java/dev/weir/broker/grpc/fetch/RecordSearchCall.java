@@ -30,16 +30,18 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
-/// One call's look through a partition that this node leads, from the end backwards.
+/// Executes one `Search` request: scans a local partition from newest to oldest for records that
+/// match a filter.
 ///
-/// A log is read forwards. So it reads a stretch before the place where it stands, keeps what
-/// matches, and goes on with the stretch before that one. Stretches grow while they are small.
+/// A log can only be read forwards, so the search reads a window of offsets just before its
+/// position, keeps the matches, and continues with the preceding window. Windows grow while they
+/// contain little data.
 ///
-/// The work is bounded in [RecordSearchFilter] steps. A stretch that turns out too expensive is
-/// abandoned and replaced by one of at most half its length. Of a stretch's matches, only the
-/// newest that fit into a response are retained.
+/// The work is bounded in [RecordSearchFilter] steps. A window that turns out too expensive is
+/// abandoned and replaced by one of at most half its length. Of a window's matches, only the newest
+/// that fit into a response are retained.
 ///
-/// **Threading:** reads and decodes on workers, one after the other.
+/// Reads are issued one at a time and decoded on worker threads.
 final class RecordSearchCall {
 
     private static final int DEFAULT_RECORDS = 50;
@@ -47,24 +49,24 @@ final class RecordSearchCall {
     private static final int DEFAULT_VALUE_BYTES = 2_000;
     private static final int MAX_VALUE_BYTES = 1 << 20;
 
-    /// Offsets of the first stretch.
+    /// The length of the first window, in offsets.
     private static final long INITIAL_WINDOW_OFFSETS = 64;
 
-    /// What one call looks through, about.
+    /// The approximate limit on the bytes that one call scans.
     private static final long MAX_SEARCHED_BYTES = 8 << 20;
 
-    /// A stretch of this size is not made longer.
+    /// The next window is shorter after one that reaches this size.
     private static final long TARGET_WINDOW_BYTES = 1 << 20;
 
-    /// A call responds after the stretch in which it exceeds this many filter steps.
+    /// A call responds after the window in which it exceeds this many filter steps.
     private static final long MAX_CALL_STEPS = 64_000_000;
 
-    /// A stretch is abandoned when it exceeds this many filter steps before its last offset.
+    /// A window is abandoned when it exceeds this many filter steps before its last offset.
     private static final long MAX_WINDOW_STEPS = 32_000_000;
 
     private static final int READ_BYTES = 1 << 20;
 
-    /// What an answer holds, but for its last record.
+    /// The size limit of a response, which its last record may exceed.
     private static final long MAX_FOUND_BYTES = 2 << 20;
 
     private final FetchContext context;
@@ -78,7 +80,7 @@ final class RecordSearchCall {
     private final AtomicBoolean isCancelled = new AtomicBoolean();
     private final List<FoundRecord> matches = new ArrayList<>();
 
-    /// Of the stretch under way, the oldest first.
+    /// The matches in the current window, oldest first.
     private final ArrayDeque<FoundRecord> windowMatches = new ArrayDeque<>();
 
     /// The offsets of records that were too large for the filter. Each such record is larger than
@@ -88,7 +90,7 @@ final class RecordSearchCall {
     private long startOffset;
     private long endOffset;
 
-    /// Everything from here on has been looked at.
+    /// All offsets from this one upwards have been scanned.
     private long beforeOffset;
 
     private long windowLength = INITIAL_WINDOW_OFFSETS;
@@ -99,10 +101,10 @@ final class RecordSearchCall {
     private long windowRecords;
     private long windowOldestMs;
 
-    /// Whether older matches of the current stretch were dropped to bound memory.
+    /// Whether older matches in the current window were dropped to bound memory.
     private boolean hasDroppedMatches;
 
-    /// The length with which the current stretch must be restarted; 0 if it is not abandoned.
+    /// The length with which the current window must be restarted; 0 if it is not abandoned.
     private long retryWindowLength;
 
     private long steps;
@@ -129,7 +131,9 @@ final class RecordSearchCall {
         this.onRejected = onRejected;
     }
 
-    /// @throws ApiException what is wrong with the request, whoever leads
+    /// Validates the parts of the request that do not depend on the leader.
+    ///
+    /// @throws ApiException if a limit or the filter is invalid
     static void validate(SearchRequest request) {
         if (request.getMaxRecords() < 0 || request.getMaxValueBytes() < 0) {
             throw new ApiException(ApiError.badField("max", "must be 0 or more"));
@@ -137,7 +141,7 @@ final class RecordSearchCall {
         var _ = RecordSearchFilter.of(request.getFilter());
     }
 
-    /// Begins where the log ends now, which a read at the end tells.
+    /// Starts the search with a read at the high watermark, which returns the log's current bounds.
     void start() {
         read(replica.status().highWatermark(), true);
     }
@@ -146,7 +150,7 @@ final class RecordSearchCall {
         isCancelled.set(true);
     }
 
-    /// @param isFirst whether only the log's bounds are wanted
+    /// Reads from `offset`. The first read only determines the log's bounds.
     private void read(long offset, boolean isFirst) {
         var command = new FetchParams(offset, READ_BYTES, OptionalInt.empty(), false);
         replica.fetch(
@@ -193,7 +197,8 @@ final class RecordSearchCall {
                     }
                     continueAt(next);
                 }
-                // Removed meanwhile: what is before has gone too.
+                // The log's bounds changed concurrently. Records below the new start offset are
+                // gone.
                 case FetchOutcome.OffsetOutOfRange range when isFirst ->
                         read(range.highWatermark(), true);
                 case FetchOutcome.OffsetOutOfRange range when offset < range.logStartOffset() -> {
@@ -253,7 +258,7 @@ final class RecordSearchCall {
         return request.hasSinceMs() && oldestMs < request.getSinceMs();
     }
 
-    /// The stretch goes on at an offset, or ends there.
+    /// Continues the current window at `next`, or finishes the window if `next` is at its end.
     private void continueAt(long next) {
         if (retryWindowLength > 0 && !isCancelled.get()) {
             windowLength = retryWindowLength;
@@ -280,7 +285,7 @@ final class RecordSearchCall {
         nextWindow();
     }
 
-    /// @return where the next read goes on
+    /// Scans the fetched batches and returns the offset of the next read.
     private long scan(FetchOutcome.Data data, long fromOffset) {
         long next = fromOffset;
         for (var batch : RecordBatches.in(data.slice().buffer())) {
@@ -293,7 +298,7 @@ final class RecordSearchCall {
                 scan(batch, fromOffset);
             }
         }
-        // Nothing came: what is missing was compacted away.
+        // No progress means that the rest of the window was removed by compaction.
         return next == fromOffset ? beforeOffset : next;
     }
 
@@ -313,7 +318,7 @@ final class RecordSearchCall {
                 test(record);
             }
         } catch (RecordFormatException corrupt) {
-            // The others are worth more than an error.
+            // Skip the corrupt batch, so that matches in other batches are still returned.
         }
     }
 
@@ -361,7 +366,7 @@ final class RecordSearchCall {
             bytes += matches.get(count).getSerializedSize();
         }
         var records = matches.subList(0, count);
-        // Where some are left, the next call begins behind the last one that is given.
+        // If some matches do not fit, the next call continues below the last one returned.
         long next =
                 count < matches.size() ? records.getLast().getRecord().getOffset() : beforeOffset;
         var response =

@@ -30,10 +30,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// Reads batches from the replica of one certain node, whether it leads or follows: for what is
-/// damaged here. Seldom, so each read has a stream of its own.
+/// Fetches record batches from a specific node's replica, leader or follower, to repair corrupt
+/// data in the local log. Repairs are rare, so each read opens its own stream.
 ///
-/// **Threading:** any thread; never blocks.
+/// Thread-safe; never blocks.
 public final class RepairFetcher {
 
     private static final MethodDescriptor<FetchRequest, FetchResponse> FETCH =
@@ -50,20 +50,19 @@ public final class RepairFetcher {
 
     private final PeerChannels peers;
 
-    /// @param peers the way to other nodes
     public RepairFetcher(PeerChannels peers) {
         this.peers = peers;
     }
 
-    /// Reads committed batches from the one on that has an offset.
+    /// Reads committed batches, starting with the one that contains `offset`.
     ///
-    /// @return fails if the node does not give them out
+    /// @return a future that fails if the node is unreachable, returns an error or stops sending
     public CompletableFuture<ByteBuffer> read(
             int nodeId, TopicIdPartition partition, long offset, int maxBytes) {
         var channel = peers.channelTo(nodeId);
         if (channel.isEmpty()) {
             return CompletableFuture.failedFuture(
-                    new IllegalStateException("node " + nodeId + " is not known"));
+                    new IllegalStateException("the address of node " + nodeId + " is not known"));
         }
         var connection = new ActivityInterceptor();
         var withCaller =
@@ -81,7 +80,8 @@ public final class RepairFetcher {
                         .setFromFollower(true)
                         .build();
         var read = new RepairRead(subscribe);
-        // In a context of its own: the end of the call that this thread serves must not end it.
+        // Use the root context, so that cancellation of the current thread's call does not cancel
+        // this one.
         Context.ROOT.run(
                 () ->
                         ClientCalls.asyncBidiStreamingCall(
@@ -134,7 +134,7 @@ public final class RepairFetcher {
                                 } else {
                                     end(
                                             new TimeoutException(
-                                                    "no data for "
+                                                    "no data received for "
                                                             + INACTIVITY_TIMEOUT_MS
                                                             + " ms"));
                                 }
@@ -157,7 +157,7 @@ public final class RepairFetcher {
             result.completeExceptionally(cause);
             var stream = call;
             if (stream != null) {
-                stream.cancel("one answer was asked for", null);
+                stream.cancel("the repair read is finished", null);
             }
         }
 
@@ -168,7 +168,9 @@ public final class RepairFetcher {
 
         @Override
         public void onCompleted() {
-            result.completeExceptionally(new IllegalStateException("the node gave nothing"));
+            result.completeExceptionally(
+                    new IllegalStateException(
+                            "the node closed the stream without returning records"));
         }
     }
 }

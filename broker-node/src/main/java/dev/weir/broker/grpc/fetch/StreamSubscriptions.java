@@ -13,9 +13,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// The subscriptions of one fetch stream by id, counted in the node's budget for subscriptions.
+/// Holds the subscriptions of one fetch stream by id, and charges each to the node's memory budget
+/// for subscriptions.
 ///
-/// **Threading:** not thread-safe.
+/// Not thread-safe.
 final class StreamSubscriptions {
 
     /// The estimated heap of a subscription and its parked or forwarded read.

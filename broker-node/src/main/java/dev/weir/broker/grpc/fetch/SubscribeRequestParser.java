@@ -17,27 +17,29 @@ import dev.weir.common.TopicIdPartition;
 
 import java.util.OptionalInt;
 
-/// Reads what a reader asks to subscribe to. Stateless.
+/// Validates and authorizes a `Subscribe` request on a fetch stream, and converts it to a
+/// [FetchSubscription].
 final class SubscribeRequestParser {
 
     private SubscribeRequestParser() {}
 
-    /// No log has an offset below 0, whoever leads.
+    /// Parses the start position. A negative offset is rejected without contacting the leader.
     private static ReadStart start(Subscribe request) {
         var start = StartPositionProtos.fromProto("start", request.getStart());
         if (start instanceof ReadStart.At(long offset) && offset < 0) {
             throw new ApiException(
                     ApiError.of(
                             ErrorReason.OFFSET_OUT_OF_RANGE,
-                            "offset " + offset + " is in no log: the first one is 0"));
+                            "offset " + offset + " is out of range: offsets start at 0"));
         }
         return start;
     }
 
-    /// A subscription as it is asked for.
+    /// Creates the requested subscription.
     ///
-    /// @param count of those that the stream has
-    /// @throws ApiException what is wrong with the request, whoever leads
+    /// @param count the number of subscriptions that the stream already has
+    /// @throws ApiException if the request is invalid or unauthorized, or the stream has reached
+    ///   its subscription limit
     static FetchSubscription parse(
             Subscribe request, FetchContext context, RequestContext caller, int count) {
         if (count >= context.limits().maxSubscriptions()) {
@@ -75,7 +77,9 @@ final class SubscribeRequestParser {
     private static ApiError subscriptionLimitError(int limit) {
         return ApiError.of(
                         ErrorReason.SUBSCRIPTION_LIMIT,
-                        "a stream has at most " + limit + " subscriptions; open another stream")
+                        "the stream has reached its limit of "
+                                + limit
+                                + " subscriptions; open another stream")
                 .with("limit", limit)
                 .withViolation("stream.subscriptions.max", "at most " + limit + " subscriptions");
     }

@@ -29,9 +29,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
-/// One unary read: finds the start, waits for a record if asked to, decodes, answers once.
+/// Executes one unary `Read` request on a local replica: resolves the start offset, optionally
+/// waits for records, and responds with decoded records.
 ///
-/// **Threading:** continues on whatever thread answers; decodes on a worker.
+/// Each step continues on the thread that completed the previous one, except decoding, which runs
+/// on a worker.
 final class UnaryReadCall implements OpenStreamRegistry.Stream {
 
     private static final int DEFAULT_RECORDS = 500;
@@ -50,15 +52,14 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
     private volatile @Nullable PendingFetch pendingFetch;
     private volatile @Nullable Future<?> timer;
 
-    /// How often a start may be looked for again.
+    /// The number of times that the start offset may still be resolved again.
     private final AtomicInteger remainingStartLookups = new AtomicInteger(10);
 
-    /// Where a read goes, and what becomes of it.
+    /// The replica to read from and the callbacks for the outcome.
     ///
-    /// @param replica is asked
-    /// @param memory counts the batches; closed by the caller
-    /// @param onResponse told the records
-    /// @param onRejected told why there are none, instead
+    /// @param memory accounts for the batches; closed by the caller
+    /// @param onResponse called on success
+    /// @param onRejected called on failure
     record CallContext(
             Partition replica,
             PartitionErrors errors,
@@ -77,14 +78,18 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
         this.onRejected = callContext.onRejected;
     }
 
-    /// @throws ApiException what is wrong with the request, whoever leads
+    /// Validates the parts of the request that do not depend on the leader.
+    ///
+    /// @throws ApiException `INVALID_REQUEST` if a limit is negative
     static void validate(ReadRequest request) {
         requireNonNegative("max_records", request.getMaxRecords());
         requireNonNegative("max_bytes", request.getMaxBytes());
         requireNonNegative("max_wait_ms", request.getMaxWaitMs());
     }
 
-    /// @throws ApiException what is wrong with the start position
+    /// Starts the read.
+    ///
+    /// @throws ApiException if the start position is missing or negative
     void start() {
         switch (StartPositionProtos.fromProto("start", request.getStart())) {
             case ReadStart.Lookup(var query) ->
@@ -98,14 +103,14 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
         }
     }
 
-    /// The caller went away.
+    /// Cancels the read without responding.
     void cancel() {
         isCompleted.set(true);
         context.streams().remove(this);
         cancelPendingFetch();
     }
 
-    /// The node stops: a waiting read ends now.
+    /// Fails a waiting read because the node is shutting down.
     @Override
     public void stop() {
         cancelPendingFetch();
@@ -154,7 +159,7 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
             reject(errors.of(outcome));
             return;
         }
-        // Mapped batches take no memory, but the records that are copied from them do.
+        // Mapped batches use no heap, but the records copied from them do.
         int memoryBytes = Math.max(data.slice().memoryBytes(), data.slice().sizeBytes());
         if (!memory.tryAdd(memoryBytes)) {
             data.slice().release();
@@ -169,7 +174,8 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
         }
     }
 
-    /// What was found for `earliest` or for a time may be removed before it is read.
+    /// Resolves the start again, because the offset found for `earliest` or a timestamp may be
+    /// deleted before it is read. Returns whether a lookup was started.
     private boolean retryStartLookup() {
         if (StartPositionProtos.fromProto("start", request.getStart())
                         instanceof ReadStart.Lookup(var query)

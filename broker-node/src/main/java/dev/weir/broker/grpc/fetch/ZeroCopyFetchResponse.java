@@ -6,10 +6,12 @@ import dev.weir.log.LogSlice;
 
 import org.jspecify.annotations.Nullable;
 
-/// What a fetch stream says: a response whose `record_batches` may still lie in the log.
+/// A fetch response whose record batches can be held as a slice of the log, so that they are sent
+/// without being copied into the protobuf message.
 ///
-/// @param response all of it, or all but the batches
-/// @param batches stand for `record_batches`; held by the caller until the answer is handed over
+/// @param response the complete response, or everything but `record_batches` if `batches` is set
+/// @param batches the content of `record_batches`; the caller retains the slice until the response
+///   is handed to gRPC
 public record ZeroCopyFetchResponse(FetchResponse response, @Nullable LogSlice batches) {
 
     /// Not a message: sending it resets the stream, which also drops the unsent messages. gRPC has

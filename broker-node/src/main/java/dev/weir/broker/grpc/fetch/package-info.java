@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// `FetchService`: the stream of subscriptions and batches, and single reads.
-///
-/// Owns a stream's credit.
+/// The gRPC handlers of `FetchService`. [FetchGrpcHandler] is the entry point. [FetchStream] serves
+/// streaming subscriptions with credit-based flow control, and [UnaryReadCall] and
+/// [RecordSearchCall] serve single reads and searches.
 @NullMarked
 package dev.weir.broker.grpc.fetch;
 

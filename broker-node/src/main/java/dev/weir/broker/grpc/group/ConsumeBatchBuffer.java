@@ -6,7 +6,9 @@ import dev.weir.broker.net.RecordProtos;
 import dev.weir.client.ClientException;
 import dev.weir.client.FetchedBatch;
 import dev.weir.client.TopicPartition;
+import dev.weir.record.Record;
 import dev.weir.record.RecordFormatException;
+import dev.weir.record.RecordReader;
 
 import org.jspecify.annotations.Nullable;
 
@@ -18,31 +20,32 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/// What a `Consume` stream has read and not handed out yet, in the order it came.
+/// Buffers the record batches that a `Consume` stream has fetched but not yet delivered, in arrival
+/// order, and splits them into deliveries.
 ///
-/// Batches wait as they are stored, so they take no more than the stream's credit and one batch.
-/// Only the first is open. One thread at a time.
+/// Batches are kept in their stored form, so they take no more than the stream's credit plus one
+/// batch. Only the first is decoded. Not thread-safe.
 final class ConsumeBatchBuffer implements AutoCloseable {
 
-    /// Most bytes of records handed out at once; a larger record goes alone. gRPC's libraries
-    /// refuse messages above 4 MiB unless they are told otherwise.
+    /// The maximum record bytes in one delivery; a larger record is sent alone. gRPC clients reject
+    /// messages above 4 MiB by default.
     static final int MAX_BYTES = 1024 * 1024;
 
-    /// Records of one partition for one delivery.
+    /// The records of one partition for one delivery.
     ///
-    /// @param records none if there is nothing in these batches for the caller
-    /// @param nextOffset what to commit when they are processed
+    /// @param records empty if the batches contained nothing to deliver
+    /// @param nextOffset the offset to commit once the records are processed
     record DeliveryChunk(TopicPartition partition, List<StoredRecord> records, long nextOffset) {}
 
     private final boolean skipCorrupt;
     private final ArrayDeque<FetchedBatch> batches = new ArrayDeque<>();
 
-    /// The first of them, opened; `null`: it is not.
+    /// The reader of the first batch, or null if it has not been opened.
     private @Nullable PeekingRecordReader reader;
 
     private long skippedBatches;
 
-    /// @param skipCorrupt whether the caller does without batches that cannot be decoded
+    /// Creates a buffer that skips undecodable batches if `skipCorrupt` is set.
     ConsumeBatchBuffer(boolean skipCorrupt) {
         this.skipCorrupt = skipCorrupt;
     }
@@ -55,7 +58,7 @@ final class ConsumeBatchBuffer implements AutoCloseable {
         batches.add(batch);
     }
 
-    /// Whether what is here would leave room in a delivery.
+    /// Returns whether the next delivery has room for more than the buffered batches.
     boolean hasCapacity(int maxRecords) {
         long records = 0;
         long bytes = 0;
@@ -70,9 +73,10 @@ final class ConsumeBatchBuffer implements AutoCloseable {
         return records < maxRecords && bytes < ConsumeOptions.CREDIT_BYTES;
     }
 
-    /// Takes out what goes into the next delivery. Something must be here.
+    /// Removes and returns the records of the next delivery. The buffer must not be empty.
     ///
-    /// @throws ClientException.CorruptBatch if the next record cannot be decoded: it stays the next
+    /// @throws ClientException.CorruptBatch if the next record cannot be decoded; it stays in the
+    ///   buffer
     DeliveryChunk next(int maxRecords) {
         var partition = batches.getFirst().partition();
         var records = new ArrayList<StoredRecord>();
@@ -131,7 +135,7 @@ final class ConsumeBatchBuffer implements AutoCloseable {
         return batch;
     }
 
-    /// The rest of the first batch is for later.
+    /// Records that the next delivery from the first batch starts at `offset`.
     private void stopAt(long offset) {
         var first = batches.removeFirst();
         batches.addFirst(
@@ -141,7 +145,7 @@ final class ConsumeBatchBuffer implements AutoCloseable {
 
     /// Drops all batches.
     ///
-    /// @return for each partition, the first offset that has not been handed out
+    /// @return the first undelivered offset of each partition
     Map<TopicPartition, Long> clear() {
         var offsets = new HashMap<TopicPartition, Long>();
         batches.forEach(batch -> offsets.putIfAbsent(batch.partition(), batch.fromOffset()));
@@ -150,7 +154,7 @@ final class ConsumeBatchBuffer implements AutoCloseable {
         return offsets;
     }
 
-    /// Others read these now.
+    /// Drops the batches of partitions that were revoked or lost.
     void drop(Set<TopicPartition> partitions) {
         if (!batches.isEmpty() && partitions.contains(batches.getFirst().partition())) {
             close();
@@ -158,7 +162,7 @@ final class ConsumeBatchBuffer implements AutoCloseable {
         batches.removeIf(each -> partitions.contains(each.partition()));
     }
 
-    /// Batches that could not be decoded and were left out.
+    /// Returns the number of corrupt batches that were skipped.
     long skippedBatches() {
         return skippedBatches;
     }
@@ -168,6 +172,44 @@ final class ConsumeBatchBuffer implements AutoCloseable {
         if (reader != null) {
             reader.close();
             reader = null;
+        }
+    }
+
+    /// Iterates over the records of a fetched batch from the requested offset, with one record of
+    /// lookahead. It decompresses incrementally, so it holds little more than one record however
+    /// large the batch is. Not thread-safe.
+    private static final class PeekingRecordReader implements AutoCloseable {
+
+        private final long fromOffset;
+        private final RecordReader records;
+        private @Nullable Record next;
+
+        /// Opens the batch.
+        ///
+        /// @throws dev.weir.record.RecordFormatException if it cannot be decoded
+        PeekingRecordReader(FetchedBatch fetched) {
+            this.fromOffset = fetched.fromOffset();
+            this.records = RecordReader.open(fetched.batch());
+        }
+
+        /// Returns the next record without consuming it, or null at the end. See [#advance].
+        ///
+        /// @throws dev.weir.record.RecordFormatException if the record cannot be decoded
+        @Nullable Record peek() {
+            while (next == null && records.hasNext()) {
+                var record = records.next();
+                next = record.offset() < fromOffset ? null : record;
+            }
+            return next;
+        }
+
+        void advance() {
+            next = null;
+        }
+
+        @Override
+        public void close() {
+            records.close();
         }
     }
 }

@@ -11,14 +11,15 @@ import dev.weir.client.StartPosition;
 
 import java.time.Duration;
 
-/// What the caller of a `Consume` stream asks for.
+/// The validated options from the `start` request of a `Consume` stream.
 ///
-/// @param config of the member that works for it
-/// @param maxRecords records in one delivery
-/// @param maxDeliveries deliveries that may be unprocessed
+/// @param config the configuration of the consumer that the node runs for the client
+/// @param maxRecords the maximum number of records per delivery
+/// @param maxDeliveries the maximum number of deliveries that the client has not yet reported as
+///   processed
 record ConsumeOptions(ConsumerConfig config, int maxRecords, int maxDeliveries) {
 
-    /// What a stream may have read ahead, in bytes as stored; one larger batch comes alone.
+    /// The read-ahead limit of a stream, in stored bytes. A larger batch is read alone.
     static final int CREDIT_BYTES = 128 * 1024;
 
     private static final int DEFAULT_RECORDS = 500;
@@ -26,7 +27,9 @@ record ConsumeOptions(ConsumerConfig config, int maxRecords, int maxDeliveries) 
     private static final int DEFAULT_DELIVERIES = 4;
     private static final int MAX_DELIVERIES = 1_000;
 
-    /// @throws ApiException `INVALID_REQUEST`
+    /// Parses the request.
+    ///
+    /// @throws ApiException `INVALID_REQUEST` or `INVALID_TOPIC_NAME`
     static ConsumeOptions of(ConsumeStart start) {
         var requested = start.getSubscription();
         GroupMembershipMessages.subscription(requested);
@@ -58,7 +61,7 @@ record ConsumeOptions(ConsumerConfig config, int maxRecords, int maxDeliveries) 
 
     private static int valueOrDefault(String field, int requested, int defaultValue, int max) {
         if (requested < 0 || requested > max) {
-            throw new ApiException(ApiError.badField(field, "must be 0 to " + max));
+            throw new ApiException(ApiError.badField(field, "must be between 0 and " + max));
         }
         return requested == 0 ? defaultValue : requested;
     }
@@ -71,7 +74,9 @@ record ConsumeOptions(ConsumerConfig config, int maxRecords, int maxDeliveries) 
             case OFFSET ->
                     throw new ApiException(
                             ApiError.badField(
-                                    "start.offset", "is no start for several partitions"));
+                                    "start.offset",
+                                    "is not supported, because a group reads several partitions;"
+                                            + " use earliest, latest or timestamp_ms"));
         };
     }
 
@@ -79,7 +84,7 @@ record ConsumeOptions(ConsumerConfig config, int maxRecords, int maxDeliveries) 
         return Assignor.valueOf(dev.weir.broker.group.core.AssignmentStrategy.of(number).name());
     }
 
-    /// How long a partition that is to go waits for its deliveries.
+    /// Returns how long a revocation waits for the partition's deliveries to be processed.
     Duration revocationTimeout() {
         return config.rebalanceTimeout().multipliedBy(3).dividedBy(4);
     }

@@ -37,19 +37,19 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 
-/// One `Consume` stream: a member of a group that this node is for a caller who has a stub and a
-/// loop. It reads, hands records out, and commits what the caller says it has processed.
+/// Handles one `Consume` gRPC stream by running a consumer group member on the node, for a client
+/// that has only a generated stub. It fetches records, delivers them, and commits the offsets that
+/// the client reports as processed.
 ///
 /// ```
-///   poll ─▶ delivery ─▶ caller ─▶ processed ─▶ commit
-///            at most `max_deliveries` on this way at a time
+///   poll ─▶ delivery ─▶ client ─▶ processed ─▶ commit
+///            at most `max_deliveries` unprocessed at a time
 /// ```
 ///
-/// A partition goes to another member when its deliveries are processed, or after the rebalance
-/// timeout; then the next member reads them again.
+/// A revoked partition is released once its deliveries are processed or
+/// [ConsumeOptions#revocationTimeout] expires. In the second case, the next owner reads them again.
 ///
-/// **Threading:** a virtual thread of its own does everything; the call's thread leaves word and
-/// wakes it.
+/// All work runs on the stream's own virtual thread. gRPC threads only record events and wake it.
 final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamRegistry.Stream {
 
     private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
@@ -58,9 +58,9 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
 
     private record Delivery(long id, TopicPartition partition, long nextOffset) {}
 
-    /// Why the stream ends.
+    /// The reason for ending the stream.
     ///
-    /// @param error empty: the caller wanted it
+    /// @param error empty if the client ended it
     private record EndReason(Optional<ApiError> error) {}
 
     private final ConsumeStreamFactory streams;
@@ -68,7 +68,8 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
     private final ServerCallStreamObserver<ConsumeResponse> call;
     private final ConsumeOptions options;
 
-    /// What other threads leave here; `news` wakes this one.
+    /// The highest delivery id that the client has processed. Like `end`, it is written by other
+    /// threads, which then release `signal`.
     private final AtomicLong lastProcessedId = new AtomicLong();
 
     private final AtomicReference<@Nullable EndReason> end = new AtomicReference<>();
@@ -88,7 +89,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
     private long lastDeliveryId;
     private long countedSkips;
 
-    /// Whether the caller has had no room for a while, and nothing is read for it.
+    /// Whether fetching is paused because the client is slow or memory is short.
     private boolean isPaused;
 
     ConsumeStream(
@@ -107,7 +108,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
     @Override
     public void onNext(ConsumeRequest request) {
         switch (request.getRequestCase()) {
-            case START -> end(Optional.of(ApiError.badField("start", "must be sent once")));
+            case START -> end(Optional.of(ApiError.badField("start", "must be sent only once")));
             case PROCESSED -> {
                 lastProcessedId.accumulateAndGet(request.getProcessed(), Math::max);
                 wake();
@@ -137,7 +138,8 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
         wake();
     }
 
-    /// Something may go on: answers can be written again, or the caller has left word.
+    /// Wakes the stream's thread, for example when the transport becomes ready or a request
+    /// arrives.
     void wake() {
         signal.release();
         var polling = consumer;
@@ -151,7 +153,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
         wake();
     }
 
-    /// The stream's whole life; on its own thread.
+    /// Runs the stream until it ends. Called on the stream's own thread.
     void run() {
         EndReason reason;
         try (var client = streams.client(principal)) {
@@ -161,7 +163,8 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
                     memory) {
                 reason = serve(member);
             } catch (ClientException.CorruptBatch corruption) {
-                // What was delivered before it is the caller's, and does not come again.
+                // Commit the records delivered before the corrupt batch, so that they are not
+                // redelivered.
                 awaitAndCommit(member, _ -> true);
                 throw corruption;
             } finally {
@@ -205,8 +208,8 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
                 member.resume(member.assignment());
                 pollBatches(member);
             } else if (memory.isWaiting() || !awaitSignal()) {
-                // The caller is busy for long, or memory is short. Polls go on: partitions come and
-                // go in them.
+                // The client is slow or memory is short. Keep polling while paused, because
+                // rebalances are handled in polls.
                 isPaused = true;
                 member.pause(member.assignment());
                 member.pollBatch(POLL_TIMEOUT).ifPresent(buffered::add);
@@ -219,7 +222,8 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
         return unprocessed.size() < options.maxDeliveries() && call.isReady();
     }
 
-    /// Waits for records, and takes what is there beside them: small batches share a delivery.
+    /// Waits for a batch, then adds those that are already available, so that small batches share a
+    /// delivery.
     private void pollBatches(Consumer member) {
         var next = member.pollBatch(POLL_TIMEOUT);
         memory.release();
@@ -255,7 +259,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
         try {
             return member.pollBatch(Duration.ZERO);
         } catch (ClientException.CorruptBatch _) {
-            // What is held goes out first. The next poll says it again.
+            // Deliver the buffered records first. The next poll throws the same error again.
             return Optional.empty();
         }
     }
@@ -263,7 +267,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
     private void deliver(ConsumeBatchBuffer.DeliveryChunk next) {
         var partition = next.partition();
         if (next.records().isEmpty()) {
-            // Processed together with what the caller has.
+            // There is nothing to send. Commit this offset together with the previous delivery.
             unprocessed.add(new Delivery(lastDeliveryId, partition, next.nextOffset()));
             return;
         }
@@ -285,7 +289,8 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
         }
     }
 
-    /// Waits until the caller has processed what it has of some partitions, and commits it.
+    /// Waits, up to the revocation timeout, for the client to process its deliveries from the
+    /// matching partitions, and commits their offsets.
     private void awaitAndCommit(Consumer member, Predicate<TopicPartition> partitions) {
         long deadlineNs = System.nanoTime() + options.revocationTimeout().toNanos();
         commitProcessed(member);
@@ -300,7 +305,8 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
         }
     }
 
-    /// Takes note of what the caller has processed, and commits it unless a commit is on its way.
+    /// Records the offsets that the client has processed, and commits them unless a commit is in
+    /// flight.
     private void commitProcessed(Consumer member) {
         long processedId = lastProcessedId.get();
         for (var next = unprocessed.peek();
@@ -350,16 +356,17 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
             dropUnprocessed(partitions);
         }
 
-        /// What the caller says of these later is no longer ours to commit, even if a partition of
-        /// that name comes back: others have read on, or the topic is another one.
+        /// Discards unprocessed deliveries so that they are never committed, even if the partition
+        /// is assigned again: another member may have advanced, or the topic may have been
+        /// recreated.
         private void dropUnprocessed(Set<TopicPartition> partitions) {
             unprocessed.removeIf(each -> partitions.contains(each.partition()));
         }
     }
 
-    /// Waits a moment for the caller.
+    /// Waits briefly for [#wake].
     ///
-    /// @return whether there is news
+    /// @return whether the thread was woken or interrupted
     private boolean awaitSignal() {
         try {
             boolean isSignalled = signal.tryAcquire(SIGNAL_WAIT_MS, TimeUnit.MILLISECONDS);

@@ -19,14 +19,13 @@ import io.grpc.stub.StreamObserver;
 
 import org.jspecify.annotations.Nullable;
 
-/// The node's `Consume` streams.
+/// Opens [ConsumeStream]s and starts a thread for each. Their number is limited by a memory budget,
+/// from which each stream reserves its read-ahead credit.
 ///
-/// **Bound:** by the memory that their readers may fill.
-///
-/// @param inProcessServer the node's own, through which the streams read and commit
-/// @param memory what they may hold together
-/// @param largeBatches bounds the batches that are larger than the credit of their streams
-/// @param context open streams and counts of the node
+/// @param inProcessServer the server through which the streams fetch and commit
+/// @param memory the read-ahead budget of all streams together
+/// @param largeBatches limits the batches that are larger than a stream's credit
+/// @param context provides the registry of open streams and the metrics
 public record ConsumeStreamFactory(
         InProcessGrpcServer inProcessServer,
         MemoryBudget memory,
@@ -41,7 +40,7 @@ public record ConsumeStreamFactory(
         return observer;
     }
 
-    /// A call until its `start`, and the way to its stream from then on.
+    /// Waits for a call's `start` request, then delegates to the stream that it creates.
     private final class StartObserver implements StreamObserver<ConsumeRequest> {
 
         private final ServerCallStreamObserver<ConsumeResponse> call;
@@ -99,16 +98,16 @@ public record ConsumeStreamFactory(
         }
     }
 
-    /// Gives a stream its thread.
+    /// Reserves the stream's memory and starts its thread.
     ///
-    /// @throws ApiException `NODE_OVERLOADED`
+    /// @throws ApiException `NODE_OVERLOADED` if the budget is exhausted
     private void run(ConsumeStream stream) {
         if (!memory.tryAcquire(ConsumeOptions.CREDIT_BYTES)) {
             throw new ApiException(
                     ApiError.of(
                             ErrorReason.NODE_OVERLOADED,
-                            "the node serves as many Consume streams as its memory allows; ask"
-                                    + " another node"));
+                            "the node has no memory for another Consume stream; connect to another"
+                                    + " node"));
         }
         context.streams().add(stream);
         context.meters().streams("group", 1);
@@ -127,12 +126,12 @@ public record ConsumeStreamFactory(
                                 });
     }
 
-    /// A client for one stream, to be closed with it.
+    /// Creates a client for one stream, which must close it.
     WeirClient client(Principal principal) {
         return inProcessServer.client(principal);
     }
 
-    /// Damaged batches were left out.
+    /// Counts corrupt batches that were skipped.
     void recordSkipped(long batches) {
         context.meters().skipped(batches);
     }

@@ -20,7 +20,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeSet;
 
-/// Groups as answers, and answers of other nodes as groups. Stateless.
+/// Converts consumer group listings and descriptions to and from their protobuf messages.
 public final class GroupDescriptionMessages {
 
     private GroupDescriptionMessages() {}
@@ -81,7 +81,8 @@ public final class GroupDescriptionMessages {
                 .build();
     }
 
-    /// What a coordinator on another node knows: all but what the partitions' leaders do.
+    /// Converts a remote coordinator's response. The result has no log bounds, which come from the
+    /// partition leaders.
     static GroupDetails fromMessage(DescribeGroupResponse group) {
         return new GroupDetails(
                 group.getGroup(),

@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.concurrent.CompletionStage;
 
-/// `weir.v1.GroupService`: carries members' streams and questions to where their group is
-/// coordinated.
+/// Implements the `weir.v1.GroupService` gRPC API. Routes members' streams and group admin requests
+/// to the group's coordinator, and serves `Consume` streams.
 public final class GroupGrpcHandler extends GroupServiceGrpc.GroupServiceImplBase {
 
     private final GroupRouter routes;
@@ -41,7 +41,10 @@ public final class GroupGrpcHandler extends GroupServiceGrpc.GroupServiceImplBas
     private final GroupAdminService admin;
     private final @Nullable ConsumeStreamFactory consumeStreams;
 
-    /// @param consumeStreams serve `Consume`; `null` where only nodes call, who have no use for it
+    /// Creates the handler.
+    ///
+    /// @param consumeStreams serves `Consume`; null on the internal listener, which does not offer
+    ///   it
     public GroupGrpcHandler(
             GroupRouter routes,
             GroupAdminService admin,
@@ -70,7 +73,8 @@ public final class GroupGrpcHandler extends GroupServiceGrpc.GroupServiceImplBas
         var call = (ServerCallStreamObserver<JoinResponse>) responseObserver;
         var caller = CallerInterceptor.caller();
         if (caller.isForwarded()) {
-            // The relay at the other end reads on only while its member does.
+            // No flow control is needed here: the proxy at the other end forwards requests only
+            // while its member reads the responses.
             call.setOnCancelHandler(() -> {});
             return new GroupMemberStream(
                     routes.coordinator(), routes.metadata()::image, responseObserver);

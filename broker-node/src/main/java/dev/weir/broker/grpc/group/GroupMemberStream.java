@@ -31,13 +31,14 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Supplier;
 
-/// A member's stream where its group is coordinated.
+/// The coordinator's end of a group member's `Join` stream. Converts requests to coordinator
+/// events, and sends assignments and commit results back to the member.
 ///
-/// **Threading:** requests come on one thread and answers on the coordinators'; turns keep them
-/// apart.
+/// Requests and coordinator callbacks arrive on different threads and are serialized by a
+/// [SerialExecutor].
 final class GroupMemberStream implements StreamObserver<JoinRequest>, GroupListener {
 
-    /// A member has no use for more: one commit says what several would.
+    /// A member never needs more, because it can combine several commits into one.
     private static final int MAX_PENDING_COMMITS = 64;
 
     private final GroupCoordinator coordinators;
@@ -79,7 +80,7 @@ final class GroupMemberStream implements StreamObserver<JoinRequest>, GroupListe
             var groupName = GroupMembershipMessages.requireGroupName(request.getJoin().getGroup());
             if (group != null && !group.equals(groupName)) {
                 throw new ApiException(
-                        ApiError.badField("join.group", "must stay the same on a stream"));
+                        ApiError.badField("join.group", "must not change during a stream"));
             }
             group = groupName;
         }
@@ -113,12 +114,12 @@ final class GroupMemberStream implements StreamObserver<JoinRequest>, GroupListe
                             ErrorReason.NODE_OVERLOADED,
                             "more than "
                                     + MAX_PENDING_COMMITS
-                                    + " commits wait for their answers"));
+                                    + " offset commits are pending on this stream"));
         }
         var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
         for (var requested : commit.getOffsetsList()) {
-            // Whether the partition is the member's is the coordinator's to say. Nobody needs the
-            // offsets of a topic that is gone.
+            // The coordinator checks that the member owns the partition. Offsets for unknown topic
+            // names are dropped.
             var offset = GroupMembershipMessages.offset(requested, System.currentTimeMillis());
             GroupApiErrors.requireOffset(offset);
             topicId(requested.getTopic())
@@ -145,7 +146,7 @@ final class GroupMemberStream implements StreamObserver<JoinRequest>, GroupListe
         serialExecutor.run(this::disconnect);
     }
 
-    /// Without `leave` before it, the same as a broken stream.
+    /// Treats the end of the request stream as a disconnect, unless the member has already left.
     @Override
     public void onCompleted() {
         serialExecutor.run(
@@ -190,7 +191,8 @@ final class GroupMemberStream implements StreamObserver<JoinRequest>, GroupListe
                 responseObserver.onCompleted();
             }
             case GroupEffect.Response _ ->
-                    throw new IllegalStateException("not for a stream: " + effect);
+                    throw new IllegalStateException(
+                            "unexpected effect for a member stream: " + effect);
         }
     }
 

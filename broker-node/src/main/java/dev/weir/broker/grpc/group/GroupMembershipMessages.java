@@ -29,10 +29,12 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
 
-/// What groups' coordinators hear and say, as it is written on the wire. Stateless.
+/// Validates and converts the protobuf messages of the group membership protocol: requests to
+/// coordinator events, and coordinator results to responses.
 public final class GroupMembershipMessages {
 
-    /// A member and its partitions have to fit into one record.
+    /// The maximum number of topics in a subscription. A member and its partitions must fit into
+    /// one record.
     private static final int MAX_TOPICS = 1_000;
 
     private static final int DEFAULT_REBALANCE_TIMEOUT_MS = 60_000;
@@ -40,9 +42,9 @@ public final class GroupMembershipMessages {
 
     private GroupMembershipMessages() {}
 
-    /// A name that a group can have.
+    /// Validates a group name and returns it.
     ///
-    /// @throws ApiException `INVALID_REQUEST`
+    /// @throws ApiException `INVALID_REQUEST` if it is invalid
     public static String requireGroupName(String name) {
         GroupApiErrors.requireName(name);
         return name;
@@ -53,15 +55,16 @@ public final class GroupMembershipMessages {
         return value;
     }
 
-    /// What a stream says about its member.
+    /// Validates a join request and converts it to a coordinator event.
     ///
-    /// @throws ApiException `INVALID_REQUEST`
+    /// @throws ApiException `INVALID_REQUEST` or `INVALID_TOPIC_NAME`
     static GroupEvent.Joined joinEvent(long stream, MemberJoin membership) {
         int timeoutMs = membership.getRebalanceTimeoutMs();
         if (timeoutMs < 0 || timeoutMs > MAX_REBALANCE_TIMEOUT_MS) {
             throw new ApiException(
                     ApiError.badField(
-                            "rebalance_timeout_ms", "must be 0 to " + MAX_REBALANCE_TIMEOUT_MS));
+                            "rebalance_timeout_ms",
+                            "must be between 0 and " + MAX_REBALANCE_TIMEOUT_MS));
         }
         return new GroupEvent.Joined(
                 stream,
@@ -85,7 +88,9 @@ public final class GroupMembershipMessages {
         return Optional.of(MetadataProtoConverter.id(process));
     }
 
-    /// @throws ApiException `INVALID_REQUEST`, `INVALID_TOPIC_NAME`
+    /// Validates and converts a subscription.
+    ///
+    /// @throws ApiException `INVALID_REQUEST` or `INVALID_TOPIC_NAME`
     static GroupSubscription subscription(Subscription requested) {
         if (requested.getTopicsCount() == 0 && requested.getTopicPattern().isEmpty()) {
             throw new ApiException(
@@ -93,7 +98,9 @@ public final class GroupMembershipMessages {
         }
         if (requested.getTopicsCount() > MAX_TOPICS) {
             throw new ApiException(
-                    ApiError.badField("subscription.topics", "must be at most " + MAX_TOPICS));
+                    ApiError.badField(
+                            "subscription.topics",
+                            "must not contain more than " + MAX_TOPICS + " topics"));
         }
         requested.getTopicsList().forEach(TopicErrors::requireName);
         requireText("subscription.topic_pattern", requested.getTopicPattern());
@@ -105,7 +112,7 @@ public final class GroupMembershipMessages {
         return GroupDescriptionMessages.fromMessage(requested);
     }
 
-    /// @param nowMs wall clock
+    /// Converts an offset that is committed at `nowMs`, in epoch milliseconds.
     static CommittedOffset offset(GroupOffset requested, long nowMs) {
         return new CommittedOffset(requested.getOffset(), requested.getMetadata(), nowMs);
     }
@@ -130,7 +137,7 @@ public final class GroupMembershipMessages {
         return JoinResponse.newBuilder().setAssignment(assignment).build();
     }
 
-    /// @param image names the topics
+    /// Converts a commit result, using `image` to look up the topic names of rejected partitions.
     static JoinResponse response(GroupEffect.StreamCommitResponse effect, ClusterImage image) {
         var result = CommitResult.newBuilder().setRequestId(effect.requestId());
         if (!effect.rejected().isEmpty()) {
@@ -151,8 +158,9 @@ public final class GroupMembershipMessages {
                             ApiError.of(
                                             ErrorReason.FENCED_MEMBER_EPOCH,
                                             effect.rejected().size()
-                                                    + " offsets were not committed: the partitions"
-                                                    + " are no longer the member's")
+                                                    + " offsets were not committed: their"
+                                                    + " partitions are no longer assigned to this"
+                                                    + " member")
                                     .with("rejected_partitions", names)));
         }
         return JoinResponse.newBuilder().setCommitted(result).build();

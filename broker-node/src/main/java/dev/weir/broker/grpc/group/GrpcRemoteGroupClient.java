@@ -33,12 +33,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/// Asks other nodes about groups, by the service that clients use, too.
-///
-/// @param peers connections to other nodes
+/// Sends group admin requests (describe, delete, set offsets, list) to coordinators on other nodes,
+/// using the same `GroupService` gRPC API as clients.
 public record GrpcRemoteGroupClient(PeerChannels peers) implements RemoteCoordinatorClient {
 
-    /// How long other nodes may take to tell their groups.
     private static final long LIST_TIMEOUT_MS = 2_000;
 
     @Override
@@ -98,7 +96,8 @@ public record GrpcRemoteGroupClient(PeerChannels peers) implements RemoteCoordin
                                 ClientInterceptors.intercept(
                                         channel.get(), ForwardingHeaders.interceptor(principal)))
                         .withDeadlineAfter(LIST_TIMEOUT_MS, TimeUnit.MILLISECONDS);
-        // In a context of its own: the end of the call that this thread serves must not end it.
+        // Use the root context, so that cancellation of the current thread's call does not cancel
+        // this one.
         Context.ROOT.run(
                 () ->
                         stub.listGroups(
@@ -126,11 +125,11 @@ public record GrpcRemoteGroupClient(PeerChannels peers) implements RemoteCoordin
 
         @Override
         public void onCompleted() {
-            // The answer came before.
+            // onNext has already handled the response.
         }
     }
 
-    /// Gives answers on as the values that they stand for.
+    /// Converts each response with `mapper` and passes it on.
     private record MappingObserver<Q, A>(StreamObserver<A> observer, Function<Q, A> mapper)
             implements StreamObserver<Q> {
 

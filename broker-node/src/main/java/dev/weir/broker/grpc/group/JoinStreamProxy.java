@@ -39,16 +39,18 @@ import org.jspecify.annotations.Nullable;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Future;
 
-/// A member's stream at the node that it came to: carried to where its group is coordinated, here
-/// or on another node. Until the first answer a coordinator may be looked for; afterwards the
-/// member hears of a change, and comes again with its id.
+/// Relays a group member's `Join` stream from the node that the client connected to, to the group's
+/// coordinator on this or another node.
 ///
-/// **Threading:** turns; whoever brings an event runs them.
+/// Until the first response, the proxy retries across coordinator changes. After that, a change
+/// ends the stream with an error and the member rejoins with its id. For backpressure, the next
+/// request is read only when the previous one has been forwarded and the client is reading
+/// responses.
 ///
-/// **Bound:** the next request is read when this one is passed on and answers are taken.
+/// All state is accessed through a [SerialExecutor], on the threads that submit events.
 final class JoinStreamProxy implements StreamObserver<JoinRequest>, OpenStreamRegistry.Stream {
 
-    /// Between tries to create the topic of groups.
+    /// The backoff between attempts to create the offsets topic.
     private static final long ROUTE_BACKOFF_MS = 100;
 
     private final GroupRouter routes;
@@ -67,7 +69,6 @@ final class JoinStreamProxy implements StreamObserver<JoinRequest>, OpenStreamRe
     private boolean isHalfClosed;
     private boolean isEnded;
 
-    /// @param context router, timers and open streams of the node
     JoinStreamProxy(
             GroupRouter routes,
             FetchContext context,
@@ -107,7 +108,8 @@ final class JoinStreamProxy implements StreamObserver<JoinRequest>, OpenStreamRe
                 });
     }
 
-    /// A member that is this node itself, for somebody's `Consume` stream, ends with it.
+    /// Tags an in-process member, which serves a `Consume` stream, with this node's incarnation id,
+    /// so that its membership ends with this process.
     private JoinRequest withProcessId(JoinRequest request) {
         if (!request.hasJoin() || !(caller.address() instanceof InProcessSocketAddress)) {
             return request;
@@ -163,7 +165,8 @@ final class JoinStreamProxy implements StreamObserver<JoinRequest>, OpenStreamRe
             var join = request.getJoin();
             group = GroupMembershipMessages.requireGroupName(join.getGroup());
             routes.access().requireGroup(caller, Operation.READ, group);
-            // What is wrong with the rest is found here, once, and not at every coordinator asked.
+            // Validate the rest of the request once here, instead of at every coordinator that is
+            // tried.
             var _ = GroupMembershipMessages.joinEvent(0, join);
             requireTopics(join);
             route();
@@ -172,8 +175,9 @@ final class JoinStreamProxy implements StreamObserver<JoinRequest>, OpenStreamRe
         }
     }
 
-    /// A wrong name is an error at once, but only if nothing would be read: a topic that is still
-    /// to come, or that was deleted while the group reads it, keeps no member from the others.
+    /// Rejects a new member if none of its topics exists, so that a wrong name fails immediately. A
+    /// topic that is not yet created, or was deleted, does not keep a member from consuming the
+    /// others.
     private void requireTopics(MemberJoin join) {
         ApiException unknown = null;
         boolean hasReadableTopic =
@@ -195,7 +199,7 @@ final class JoinStreamProxy implements StreamObserver<JoinRequest>, OpenStreamRe
         }
     }
 
-    /// Finds the group's partition, which is there from the first group on.
+    /// Finds the group's partition of the offsets topic, which is created for the first group.
     private void route() {
         var _ =
                 routes.partition(group)
@@ -225,7 +229,9 @@ final class JoinStreamProxy implements StreamObserver<JoinRequest>, OpenStreamRe
         var cause = failure instanceof CompletionException ? failure.getCause() : failure;
         return cause instanceof ApiException rejection
                 ? rejection.error()
-                : ApiError.of(ErrorReason.INTERNAL_ERROR, "the group cannot be found");
+                : ApiError.of(
+                        ErrorReason.INTERNAL_ERROR,
+                        "an internal error occurred while locating the group's coordinator");
     }
 
     private void findCoordinator(TopicIdPartition partition) {
@@ -279,7 +285,8 @@ final class JoinStreamProxy implements StreamObserver<JoinRequest>, OpenStreamRe
         var withCaller =
                 ClientInterceptors.intercept(
                         channel.get(), ForwardingHeaders.interceptor(caller.principal()));
-        // In a context of its own: the end of the call that this thread serves must not end it.
+        // Use the root context, so that cancellation of the current thread's call does not cancel
+        // this one.
         var previousContext = Context.ROOT.attach();
         try {
             return GroupServiceGrpc.newStub(withCaller).join(responses);
@@ -288,7 +295,7 @@ final class JoinStreamProxy implements StreamObserver<JoinRequest>, OpenStreamRe
         }
     }
 
-    /// Ends the stream to the coordinator that was asked.
+    /// Closes the stream to the current coordinator, if there is one.
     private void closeUpstream() {
         var previous = upstream;
         upstream = null;
@@ -322,7 +329,8 @@ final class JoinStreamProxy implements StreamObserver<JoinRequest>, OpenStreamRe
     private record CoordinatorStream(
             StreamObserver<JoinRequest> requests, CoordinatorObserver responses) {}
 
-    /// What a coordinator says; ignored once another one is asked.
+    /// Receives one coordinator's responses. Ignores them once the proxy has switched to another
+    /// coordinator.
     private final class CoordinatorObserver implements StreamObserver<JoinResponse> {
 
         private final TopicIdPartition partition;

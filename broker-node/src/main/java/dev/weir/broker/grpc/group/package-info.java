@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// `GroupService`: members of groups, their streams, and `Consume` for plain stubs.
+/// The gRPC handlers of `GroupService`. [GroupGrpcHandler] is the entry point. [JoinStreamProxy]
+/// relays a member's stream to the coordinator's node, where [GroupMemberStream] handles it.
+/// [ConsumeStream] runs a consumer on the node for clients that have only generated gRPC stubs.
 ///
-/// Owns a member's stream; the group itself is the coordinator's.
+/// These classes own only per-stream state; the coordinator owns the group's state.
 @NullMarked
 package dev.weir.broker.grpc.group;
 

@@ -10,8 +10,9 @@ import dev.weir.metadata.image.TopicImage;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Counts a refusal on its way, and sees to it that there is one, and that the bytes are given back
-/// once, whatever comes first.
+/// Wraps a [ProduceResponseCallback] to count rejections in the metrics. It also ensures that the
+/// outcome is reported at most once, and that the request's bytes are released exactly once before
+/// it.
 final class MeteredProduceCallback implements ProduceResponseCallback {
 
     private final ProduceResponseCallback delegate;

@@ -23,21 +23,21 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// Tells producers and readers when their topic has another number of partitions. A producer that
-/// went on by the old one would send a key's records elsewhere than all others do; a reader would
-/// never read the new ones.
+/// Notifies producers and consumers, on their open streams, when the partition count of a topic
+/// that they use changes. With a stale count, a producer would route keys differently from other
+/// producers, and a consumer would never read the new partitions.
 ///
-/// It is said on the streams that are open anyway, and only where something has changed: a watch of
-/// the metadata in every client would cost a node as many streams again, each with all that happens
-/// in the cluster, and a number in every receipt would reach a producer that sends seldom one
-/// record too late.
+/// Notifications are sent only on a change. A metadata watch per client would double a node's
+/// streams and send every cluster event on each. A count in every produce response would reach an
+/// infrequent producer one record too late.
 ///
-/// **Threading:** any thread. Who is told is told on the executor, or on the thread that asked.
+/// Thread-safe. Listeners run on the executor, or on the thread that calls [Subscriber#track].
 public final class PartitionCountNotifier implements ImageListener {
 
     private static final Logger LOG = LoggerFactory.getLogger(PartitionCountNotifier.class);
 
-    /// Topics whose deletion a stream remembers, so that it hears of their return.
+    /// A stream keeps tracking deleted topics, to report their re-creation, as long as it tracks no
+    /// more than this many topics.
     private static final int MAX_DELETED_TOPICS = 100;
 
     private final Supplier<ClusterImage> image;
@@ -45,7 +45,6 @@ public final class PartitionCountNotifier implements ImageListener {
     private final Set<Subscriber> subscribers = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean isScheduled = new AtomicBoolean();
 
-    /// @param image the node's newest
     public PartitionCountNotifier(Supplier<ClusterImage> image, Executor executor) {
         this.image = image;
         this.executor = executor;
@@ -68,7 +67,9 @@ public final class PartitionCountNotifier implements ImageListener {
             try {
                 executor.execute(this::notifySubscribers);
             } catch (RejectedExecutionException closing) {
-                LOG.debug("clients hear nothing more: the node stops", closing);
+                LOG.debug(
+                        "Not sending partition count updates because this node is shutting down",
+                        closing);
             }
         }
     }
@@ -78,7 +79,7 @@ public final class PartitionCountNotifier implements ImageListener {
         subscribers.forEach(Subscriber::checkForChanges);
     }
 
-    /// One stream that wants to know.
+    /// Tracks the topics of one stream.
     public final class Subscriber implements AutoCloseable {
 
         private final Consumer<TopicPartitions> listener;
@@ -88,20 +89,24 @@ public final class PartitionCountNotifier implements ImageListener {
 
         private boolean isClosed;
 
-        /// @param listener takes what is said, in any order: the metadata offset tells the newest
+        /// Creates a subscriber.
+        ///
+        /// @param listener receives the notifications, possibly out of order; the highest metadata
+        ///   offset is the newest
         public Subscriber(Consumer<TopicPartitions> listener) {
             this.listener = listener;
         }
 
-        /// The client takes a topic to have so many partitions.
+        /// Starts tracking a topic that the client believes to have `partitions` partitions.
+        /// Notifies it immediately if that is wrong.
         public void track(String topic, int partitions) {
             TopicPartitions current;
             synchronized (lastSent) {
-                // A request may still be worked on when its stream has ended.
+                // A request may still be in progress after its stream has ended.
                 if (isClosed || lastSent.containsKey(topic)) {
                     return;
                 }
-                // Before the image is looked at: what changes after that is heard.
+                // Register before reading the image, so that no later change is missed.
                 subscribers.add(this);
                 var newest = image.get();
                 var found = newest.topics().topic(topic).orElse(null);

@@ -13,16 +13,13 @@ import dev.weir.mailbox.StreamTimer;
 
 import java.util.concurrent.Executor;
 
-/// What all produce streams of a node share.
+/// The dependencies and limits shared by a node's gRPC produce streams and `Append` calls.
 ///
-/// @param dispatcher brings requests to partitions
-/// @param partitionCounts tells senders how many partitions topics have
-/// @param limits what senders are held to
-/// @param budget the node's bytes in flight
-/// @param workers bounded; encodes and compresses structured records
-/// @param timers for silent streams
-/// @param meters counts
-/// @param streams the node's open streams
+/// @param dispatcher passes requests to the partitions
+/// @param partitionCounts notifies producers of topics' partition counts
+/// @param budget limits the bytes of in-flight requests
+/// @param workers a bounded pool that encodes and compresses structured records
+/// @param timers runs idle timeouts
 public record ProduceContext(
         ProduceRequestDispatcher dispatcher,
         PartitionCountNotifier partitionCounts,

@@ -30,7 +30,8 @@ import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 
-/// `weir.v1.ProduceService`. Nothing here blocks, and what is compressed or encoded is a worker's.
+/// Implements the `weir.v1.ProduceService` gRPC API: produce streams, unary appends and producer id
+/// allocation. Never blocks; encoding and decompression run on worker threads.
 public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceImplBase {
 
     private final ProduceContext context;
@@ -55,7 +56,7 @@ public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceI
 
     @Override
     public void append(AppendRequest request, StreamObserver<AppendResponse> responseObserver) {
-        // An observer without a handler for it throws when the caller has gone away.
+        // Without a cancel handler, the observer throws if the client has cancelled.
         ((ServerCallStreamObserver<AppendResponse>) responseObserver).setOnCancelHandler(() -> {});
         context.meters().produceReceived(request.getSerializedSize());
         var caller = CallerInterceptor.caller();
@@ -121,8 +122,8 @@ public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceI
             throw new ApiException(
                     ApiError.badField(
                             "producer_epoch",
-                            "must be the producer's last one, 0 to 32767, and producer_id 0 or"
-                                    + " more"));
+                            "must be the producer's last epoch (0 to 32767), and producer_id must"
+                                    + " be 0 or more"));
         }
     }
 
@@ -137,7 +138,8 @@ public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceI
                             responseObserver,
                             ApiError.of(
                                             ErrorReason.PRODUCER_FENCED,
-                                            "another instance of this producer has epoch " + last)
+                                            "the producer is fenced: another instance has epoch "
+                                                    + last)
                                     .with("epoch", last));
             case ProducerIdAllocator.Result.Failed(var outcome) ->
                     reject(responseObserver, ControllerErrors.ofIdempotent(outcome));
@@ -146,7 +148,7 @@ public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceI
                             responseObserver,
                             ApiError.of(
                                     ErrorReason.NODE_OVERLOADED,
-                                    "too many callers wait for producer ids; repeat"));
+                                    "too many requests are waiting for producer ids; retry"));
         }
     }
 

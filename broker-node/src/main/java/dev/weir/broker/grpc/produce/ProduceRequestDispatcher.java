@@ -22,10 +22,10 @@ import dev.weir.replica.core.ProduceReceipt;
 import java.util.List;
 import java.util.OptionalInt;
 
-/// Produce requests, of streams and of calls, as batches for a [ProduceSession]; receipts as
-/// answers.
+/// Converts gRPC produce requests to record batches, appends them through a [ProduceSession], and
+/// reports the results to a callback. Serves both streams and unary calls.
 ///
-/// **Threading:** any thread. Callers bring on a worker what [#needsWorker].
+/// Thread-safe. Requests for which [#needsWorker] is true must be dispatched on a worker thread.
 public final class ProduceRequestDispatcher {
 
     private final ProduceService produceService;
@@ -39,13 +39,13 @@ public final class ProduceRequestDispatcher {
         this.meters = meters;
     }
 
-    /// Makes senders for streams and calls.
     ProduceService produceService() {
         return produceService;
     }
 
-    /// Whether a request is a worker's: structured records are encoded, and compressed ones
-    /// decompressed to look through them, which may take tens of milliseconds for a few kilobytes.
+    /// Returns whether the request must run on a worker. Structured records must be encoded, and
+    /// compressed batches must be decompressed for validation, which can take tens of milliseconds
+    /// for a few kilobytes.
     static boolean needsWorker(ProduceRequest request) {
         var batch = request.getRecordBatch();
         int attributesOffset = RecordBatchFormat.ATTRIBUTES_POSITION + 1;
@@ -69,9 +69,10 @@ public final class ProduceRequestDispatcher {
         return 3 * sizeBytes + parts * ParsedRequestLimits.PART_BYTES;
     }
 
-    /// Carries out a request. The message is consumed: its batch is stamped in place.
+    /// Executes a request. The request cannot be reused, because its batch is modified in place.
     ///
-    /// @param deadlineMs monotonic; an acknowledgement that comes later is an unknown outcome
+    /// @param deadlineMs monotonic time; if no acknowledgement arrives by then, the outcome is
+    ///   reported as unknown
     public void produce(
             ProduceRequest request,
             ProduceSession session,
@@ -105,7 +106,9 @@ public final class ProduceRequestDispatcher {
             ProduceSession.Options options,
             ProduceResponseCallback callback) {
         if (!request.hasPartition()) {
-            throw new ApiException(ApiError.badField("partition", "must be set with a batch"));
+            throw new ApiException(
+                    ApiError.badField(
+                            "partition", "must be set when the payload is a record_batch"));
         }
         var topicId = topic.topicId();
         int partition = request.getPartition();
@@ -145,7 +148,9 @@ public final class ProduceRequestDispatcher {
         if (request.getKeepOffsets()) {
             throw new ApiException(
                     ApiError.badField(
-                            "keep_offsets", "must not be set: only a record_batch has any"));
+                            "keep_offsets",
+                            "is allowed only with a record_batch, because structured records have"
+                                    + " no offsets"));
         }
         var fixed =
                 request.hasPartition()
@@ -154,7 +159,7 @@ public final class ProduceRequestDispatcher {
         int count = topic.partitions().size();
         var placement = new Partitioner(fixed, count, produceService.keylessPartition(topic));
         var batches = encoder.encode(topic, request.getRecords(), placement);
-        // Nothing is sent before it is known that every partition can be.
+        // Check all partitions first, so that nothing is sent if one of them cannot be written.
         batches.forEach(batch -> session.requireLeader(topic, batch.partition(), options));
         var collector =
                 new ReceiptCollector(topic.topicId(), request.getRecords(), batches, callback);

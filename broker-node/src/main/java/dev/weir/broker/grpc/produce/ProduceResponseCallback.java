@@ -8,24 +8,23 @@ import dev.weir.metadata.image.TopicImage;
 
 import java.util.List;
 
-/// Hears of one produce request.
+/// Receives the progress and outcome of one gRPC produce request.
 ///
-/// **Threading:** any thread. Must not block.
+/// May be called on any thread and must not block.
 public interface ProduceResponseCallback {
 
-    /// The topic is there, and the sender may write to it. Called once, before all else, unless the
-    /// request is refused for it.
+    /// Called first, and once, if the topic exists and the producer is authorized to write to it.
     default void onTopicResolved(TopicImage topic) {}
 
-    /// The request's bytes are not needed any more. Called once, before the answer.
+    /// Called once, before the outcome, when the request's bytes are no longer needed.
     void onBytesReleased();
 
-    /// All of it was taken.
+    /// Called when the whole request has been accepted.
     ///
-    /// @param receipts one a partition
-    /// @param positions where each record of a structured request went; empty for a batch
+    /// @param receipts one per partition
+    /// @param positions the partition and offset of each structured record; empty for a batch
     void onAccepted(List<Receipt> receipts, List<RecordPosition> positions);
 
-    /// It was refused; what the error does not say otherwise was not stored.
+    /// Called when the request has failed. Nothing was stored unless the error says otherwise.
     void onRejected(ApiError error);
 }

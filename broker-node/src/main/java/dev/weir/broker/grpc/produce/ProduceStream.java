@@ -30,16 +30,17 @@ import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// One produce stream: credit, answers, and the end of silence.
+/// Handles one gRPC produce stream. Enforces flow-control credit, sends responses, and closes the
+/// stream after `stream.idle.ms` of inactivity.
 ///
-/// Three bounds keep it small: the sender's credit, the requests without an answer that was sent
-/// ([ApiLimits#MAX_PENDING_REQUESTS]), and the node's
-/// [MemoryBudget][dev.weir.broker.limits.MemoryBudget]. Where the last two are reached the stream
-/// is not read, so the sender feels HTTP/2 flow control; overrunning the credit is an error of that
-/// request.
+/// Three limits bound its memory: the producer's credit, the number of requests whose response has
+/// not been sent ([ApiLimits#MAX_PENDING_REQUESTS]), and the node's
+/// [MemoryBudget][dev.weir.broker.limits.MemoryBudget]. At either of the last two, the stream stops
+/// reading and HTTP/2 flow control applies backpressure. A request that exceeds the credit is
+/// rejected.
 ///
-/// **Threading:** inbound events come one at a time; answers on any thread. The counters are
-/// guarded by `this`, and nothing is called while it is held.
+/// Inbound events arrive one at a time, and responses complete on any thread. The counters are
+/// guarded by `this`, and no callback runs while the lock is held.
 final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamRegistry.Stream {
 
     private static final int UNSET = -1;
@@ -160,7 +161,8 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
             dispatch(request, size, memoryBytes);
             return;
         }
-        // Later batches wait for the encoding before them, or sequences would overtake each other.
+        // Later batches queue behind earlier encoding work, to keep their sequence numbers in
+        // order.
         try {
             encoding.run(() -> dispatch(request, size, memoryBytes));
         } catch (RejectedExecutionException full) {
@@ -179,7 +181,7 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
                         new RequestCallback(request, size, memoryBytes));
     }
 
-    /// Like an answer that nobody asked for, and counted as one.
+    /// Sends an unsolicited partition count update, which counts as a pending response.
     private void sendPartitionCount(TopicPartitions topic) {
         synchronized (this) {
             pendingResponses++;
@@ -187,7 +189,8 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
         outbox.offer(ProduceResponse.newBuilder().setTopicPartitions(topic).build());
     }
 
-    /// Keeps of the request only what its answer needs: the bytes are given back long before.
+    /// Receives the outcome of one request. Keeps only the fields that the response needs, because
+    /// the request's bytes are released much earlier.
     private final class RequestCallback implements ProduceResponseCallback {
 
         private final long requestId;
@@ -250,8 +253,8 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
         outbox.offer(response.setCreditBytes(granted).build());
     }
 
-    /// Nothing is said, but the credit must come back: with the next answer, or alone when there is
-    /// none to come or much is owed.
+    /// Completes an `ACKS_NONE` request. Its credit is returned with the next response, or in a
+    /// separate message if no response is pending or a quarter of the credit is owed.
     private void acceptWithoutResponse(int size) {
         boolean sendsCreditOnly;
         synchronized (this) {
@@ -354,11 +357,11 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
     private static ApiError overrun(long size, long availableCredit) {
         return ApiError.of(
                         ErrorReason.CREDIT_OVERRUN,
-                        "a request of "
+                        "the request of "
                                 + size
-                                + " bytes came with a credit of "
+                                + " bytes exceeds the remaining credit of "
                                 + availableCredit
-                                + " left; wait for credit_bytes in answers")
+                                + " bytes; wait for credit_bytes in responses before sending more")
                 .with("credit", availableCredit)
                 .withViolation("credit", "at most " + availableCredit + " bytes");
     }

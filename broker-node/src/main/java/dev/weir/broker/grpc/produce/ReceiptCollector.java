@@ -17,12 +17,13 @@ import java.util.Objects;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/// Waits for all batches of one structured request and answers it once.
+/// Collects the per-partition results of one produce request with structured (protobuf) records,
+/// and reports a single outcome once all of its batches have completed.
 ///
-/// **Threading:** outcomes come on any threads.
+/// Thread-safe.
 final class ReceiptCollector {
 
-    /// What became of one batch.
+    /// The result of one batch.
     private sealed interface Outcome {
 
         record Stored(Receipt receipt) implements Outcome {}
@@ -38,7 +39,7 @@ final class ReceiptCollector {
     private final @Nullable Outcome[] outcomes;
     private int remaining;
 
-    /// @param records of the request; only counted
+    /// Creates a collector. It does not retain `records`.
     ReceiptCollector(
             UUID topicId,
             RecordSet records,
@@ -53,7 +54,7 @@ final class ReceiptCollector {
         this.remaining = batches.size();
     }
 
-    /// Hears of the batch at this index.
+    /// Returns the listener for the batch at `index`.
     BatchListener listener(int index) {
         return new BatchListener() {
             @Override

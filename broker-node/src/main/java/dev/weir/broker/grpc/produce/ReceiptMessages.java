@@ -10,19 +10,22 @@ import dev.weir.record.RecordBatchFormat;
 import java.nio.ByteBuffer;
 import java.util.UUID;
 
-/// Receipts as they go over the wire.
+/// Converts a produce receipt (the acknowledgement of a stored batch, with its offsets and
+/// durability) to its protobuf message.
 final class ReceiptMessages {
 
     private ReceiptMessages() {}
 
-    /// Whether a batch names its producer and sequence, so that it is stored once however often it
-    /// is sent.
+    /// Returns whether the batch has a producer id, in which case retries are deduplicated.
     static boolean isSequenced(ByteBuffer batch) {
         return batch.limit() >= RecordBatchFormat.HEADER_BYTES
                 && RecordBatch.peek(batch, 0).hasProducerId();
     }
 
-    /// @param atLeastOnce the request carried no sequence
+    /// Converts a receipt.
+    ///
+    /// @param atLeastOnce true if the request had no sequence number, so that a retry may be stored
+    ///   twice
     static Receipt of(
             UUID topicId,
             int partition,

@@ -27,27 +27,29 @@ import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.function.ToIntFunction;
 
-/// Makes record batches of structured records: one batch a partition, keys placed by murmur2 as
-/// every client places them.
+/// Encodes the structured (protobuf) records of a produce request into Kafka record batches, one
+/// per partition. Keyed records are partitioned with murmur2, as in Kafka's Java producer.
 ///
-/// **Threading:** any thread that may compute for milliseconds; never a network thread.
+/// Thread-safe. Encoding can take milliseconds, so it must not run on a network thread.
 public final class RecordSetEncoder {
 
     private final ToIntFunction<TopicImage> batchLimits;
     private final LongSupplier wallClockMs;
 
-    /// @param batchLimits returns the largest batch for a topic, in bytes, before compression
-    /// @param wallClockMs for records without timestamp
+    /// Creates an encoder.
+    ///
+    /// @param batchLimits returns the maximum batch size for a topic, in bytes, before compression
+    /// @param wallClockMs supplies the timestamp of records that have none
     public RecordSetEncoder(ToIntFunction<TopicImage> batchLimits, LongSupplier wallClockMs) {
         this.batchLimits = batchLimits;
         this.wallClockMs = wallClockMs;
     }
 
-    /// Where records may go.
+    /// Selects the partition of each record.
     ///
-    /// @param fixed the partition that the request names
-    /// @param count partitions of the topic
-    /// @param keyless partition for records without key when none is named
+    /// @param fixed the partition given in the request, if any
+    /// @param count the topic's partition count
+    /// @param keyless the partition for records without a key if `fixed` is empty
     public record Partitioner(OptionalInt fixed, int count, int keyless) {
 
         int partitionOf(NewRecord record) {
@@ -60,11 +62,10 @@ public final class RecordSetEncoder {
         }
     }
 
-    /// One batch to append.
+    /// An encoded batch for one partition.
     ///
-    /// @param partition where to
     /// @param batch writable, from index 0 to the limit
-    /// @param recordIndexes which records of the request are in it, in order
+    /// @param recordIndexes the indexes in the request of the batch's records, in order
     public record EncodedBatch(int partition, ByteBuffer batch, List<Integer> recordIndexes) {}
 
     private static final class OpenBatch {
@@ -76,9 +77,9 @@ public final class RecordSetEncoder {
         }
     }
 
-    /// The batches of one request, ascending by partition.
+    /// Encodes the records and returns the batches in ascending partition order.
     ///
-    /// @throws ApiException `INVALID_REQUEST`, `INVALID_TIMESTAMP`, `MESSAGE_TOO_LARGE`
+    /// @throws ApiException `INVALID_REQUEST`, `INVALID_TIMESTAMP` or `MESSAGE_TOO_LARGE`
     public List<EncodedBatch> encode(TopicImage topic, RecordSet set, Partitioner partitioner) {
         if (set.getRecordsCount() == 0) {
             throw new ApiException(ApiError.badField("records.records", "must not be empty"));
@@ -87,7 +88,7 @@ public final class RecordSetEncoder {
         var compression = compression(set);
         var sequence = set.hasSequence() ? validate(set.getSequence()) : null;
         var openBatches = new TreeMap<Integer, OpenBatch>();
-        // Records for many partitions must not get a large buffer each.
+        // Divide the initial size, so that many partitions do not each get a large buffer.
         int initialBytes =
                 Math.min(
                         maxBatchBytes,
@@ -111,8 +112,8 @@ public final class RecordSetEncoder {
                 throw new ApiException(
                         ApiError.badField(
                                 "records.sequence",
-                                "needs all records in one partition: name `partition`, or send one"
-                                        + " request a partition"));
+                                "requires all records to go to one partition: set `partition`, or"
+                                        + " send one request per partition"));
             }
             append(batch, record, index, now, maxBatchBytes);
         }
@@ -153,7 +154,7 @@ public final class RecordSetEncoder {
                             .with("limit", maxBatchBytes)
                             .withViolation(
                                     "records.records[" + index + "]",
-                                    "at most " + maxBatchBytes + " bytes a partition"));
+                                    "at most " + maxBatchBytes + " bytes per partition"));
         }
         batch.recordIndexes.add(index);
     }

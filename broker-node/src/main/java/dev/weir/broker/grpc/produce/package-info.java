@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// `ProduceService`: the stream of requests and receipts, and structured records.
-///
-/// Owns a stream's credit and the order of its answers.
+/// The gRPC handlers of `ProduceService`. [ProduceGrpcHandler] is the entry point, and
+/// [ProduceStream] owns a stream's flow-control credit and response order.
+/// [ProduceRequestDispatcher] passes batches to the produce service, after [RecordSetEncoder] has
+/// encoded any structured (protobuf) records.
 @NullMarked
 package dev.weir.broker.grpc.produce;
 

@@ -31,7 +31,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/// `weir.v1.ClusterStatusService`.
+/// Implements the `weir.v1.ClusterStatusService` gRPC API: node descriptions, topic and group
+/// searches, group lag, and the history of metadata changes.
 public final class ClusterStatusGrpcHandler
         extends ClusterStatusServiceGrpc.ClusterStatusServiceImplBase {
 
@@ -44,7 +45,9 @@ public final class ClusterStatusGrpcHandler
     private final NodeInfoClient nodeClient;
     private final UnaryCallExecutor calls;
 
-    /// @param nodeClient finds a node that keeps the past
+    /// Creates the handler.
+    ///
+    /// @param nodeClient forwards history requests to a quorum voter
     public ClusterStatusGrpcHandler(
             ClusterStatusService statusService,
             HealthService health,
@@ -76,7 +79,7 @@ public final class ClusterStatusGrpcHandler
                                     enumValue(
                                             TopicSearch.Filter.values(),
                                             request.getFilterValue(),
-                                            "kind"),
+                                            "filter"),
                                     enumValue(
                                             TopicSearch.Order.values(),
                                             request.getOrderValue(),
@@ -102,7 +105,7 @@ public final class ClusterStatusGrpcHandler
                                     enumValue(
                                             GroupSearch.Filter.values(),
                                             request.getFilterValue(),
-                                            "kind"),
+                                            "filter"),
                                     enumValue(
                                             GroupSearch.Order.values(),
                                             request.getOrderValue(),
@@ -158,7 +161,7 @@ public final class ClusterStatusGrpcHandler
                 });
     }
 
-    /// A node outside of the quorum keeps no past.
+    /// Forwards the request to a voter, because only voters store the metadata history.
     private CompletionStage<ListChangesResponse> forwardToVoter(
             ListChangesRequest request, RequestContext caller) {
         var voters = caller.isForwarded() ? List.<Integer>of() : statusService.voters();
@@ -172,8 +175,8 @@ public final class ClusterStatusGrpcHandler
                     new ApiException(
                             ApiError.of(
                                     ErrorReason.NO_CONTROLLER,
-                                    "no voter of the metadata quorum answers, and only they keep"
-                                            + " the past")));
+                                    "cannot read the metadata history: it is stored only on quorum"
+                                            + " voters, and none responded")));
         }
         return nodeClient
                 .query(
@@ -190,10 +193,11 @@ public final class ClusterStatusGrpcHandler
                                         .orElseGet(() -> queryVoters(voters, request, caller)));
     }
 
-    /// The API's numbers are the ordinals: `ClusterStatusApiTest` holds it.
+    /// Maps a protobuf enum number to the constant with that ordinal. `ClusterStatusApiTest` checks
+    /// that they match.
     private static <E> E enumValue(E[] values, int number, String field) {
         if (number < 0 || number >= values.length) {
-            throw new ApiException(ApiError.badField(field, "there is no " + number));
+            throw new ApiException(ApiError.badField(field, "has an unknown value: " + number));
         }
         return values[number];
     }

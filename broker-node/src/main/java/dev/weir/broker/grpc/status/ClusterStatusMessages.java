@@ -22,7 +22,8 @@ import dev.weir.broker.status.core.LagTrend;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 
-/// The survey, in the words of the API. Stateless.
+/// Converts the results of cluster status queries (nodes, topics, groups, metadata changes) to
+/// protobuf responses.
 final class ClusterStatusMessages {
 
     private ClusterStatusMessages() {}
@@ -123,7 +124,7 @@ final class ClusterStatusMessages {
         return message.build();
     }
 
-    /// @param image names the topics
+    /// Converts a group's lag and its history, using `image` to look up topic names.
     static DescribeGroupProgressResponse progress(GroupSearch.Row row, ClusterImage image) {
         var response = DescribeGroupProgressResponse.newBuilder().setGroup(group(row));
         for (var partition : row.lag().partitions()) {
@@ -161,7 +162,7 @@ final class ClusterStatusMessages {
                 .build();
     }
 
-    /// A reset goes back, and is no pace.
+    /// Returns the rate of increase. A decrease, such as after an offset reset, counts as 0.
     private static long perSecond(long now, long previous, long ms) {
         return Math.max(0, now - previous) * 1_000 / ms;
     }

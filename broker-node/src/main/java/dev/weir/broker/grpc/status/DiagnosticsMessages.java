@@ -20,7 +20,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 
-/// Encodes and decodes the diagnostics in a node's report. Stateless.
+/// Converts the [NodeDiagnostics] in a node's status report to and from their protobuf message.
 final class DiagnosticsMessages {
 
     private DiagnosticsMessages() {}

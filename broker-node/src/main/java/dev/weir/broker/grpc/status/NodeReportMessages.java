@@ -22,7 +22,7 @@ import java.util.HashMap;
 import java.util.OptionalLong;
 import java.util.TreeSet;
 
-/// A node's report to its message and back. Stateless.
+/// Converts a node's status report ([NodeReport]) to and from its protobuf message.
 final class NodeReportMessages {
 
     private NodeReportMessages() {}

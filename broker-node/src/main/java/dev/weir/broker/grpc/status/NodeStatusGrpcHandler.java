@@ -15,7 +15,8 @@ import dev.weir.broker.status.core.ClusterStatus;
 
 import io.grpc.stub.StreamObserver;
 
-/// `weir.internal.v1.NodeStatusService`.
+/// Implements the internal `NodeStatusService` gRPC API, through which other nodes ping this node
+/// and request its status report and record timestamps.
 public final class NodeStatusGrpcHandler extends NodeStatusServiceGrpc.NodeStatusServiceImplBase {
 
     private final int nodeId;

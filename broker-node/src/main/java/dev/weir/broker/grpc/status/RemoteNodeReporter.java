@@ -21,7 +21,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// Asks other nodes for their part of a survey.
+/// The gRPC client that requests status reports and record timestamps from other nodes, and pings
+/// them.
 public record RemoteNodeReporter(NodeInfoClient nodeClient) implements PeerReportClient {
 
     @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/// The door of gRPC to the survey: `ClusterStatusService` for clients, and what nodes ask each
-/// other for it.
+/// The gRPC handlers for cluster status. [ClusterStatusGrpcHandler] serves clients.
+/// [NodeStatusGrpcHandler] serves this node's status report to other nodes, and
+/// [RemoteNodeReporter] requests theirs.
 @NullMarked
 package dev.weir.broker.grpc.status;
 

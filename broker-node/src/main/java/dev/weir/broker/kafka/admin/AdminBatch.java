@@ -18,35 +18,37 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/// A request of several parts, each of which is carried out or refused by itself.
+/// Executes the parts of a Kafka admin request, such as the topics in CreateTopics, concurrently.
+/// Each part succeeds or fails independently.
 ///
 /// @param <P> a part of the request
-/// @param <R> a part of the answer
-/// @param work what a room does for a part; may throw
-/// @param onError the answer for a part whose work failed
+/// @param <R> a part of the response
+/// @param work executes one part; may throw
+/// @param onError builds the response for a part that failed
 record AdminBatch<P, R>(
         Function<P, CompletionStage<R>> work, BiFunction<P, KafkaAdminError, R> onError) {
 
     private static final Logger LOG = LoggerFactory.getLogger(AdminBatch.class);
 
-    /// Some clients name no time, and mean that they do not want to wait for all brokers.
+    /// The lower bound for request timeouts. Some clients send no timeout to mean that they do not
+    /// want to wait for all brokers.
     private static final int MIN_TIMEOUT_MS = 1_000;
 
-    /// Who asks, with the time that the request names.
+    /// Returns the caller's context with a deadline derived from the request's timeout.
     static RequestContext caller(KafkaCall call, int timeoutMs) {
         return call.caller()
                 .withDeadline(StreamTimer.nowMs() + Math.max(MIN_TIMEOUT_MS, timeoutMs));
     }
 
-    /// Does all at once, and answers when the last is done.
+    /// Executes all parts and responds when the last one has completed.
     ///
-    /// @param toResponse made of the parts' answers, in the order of the parts
+    /// @param toResponse builds the response from the results, which are in the order of the parts
     void executeAndRespond(
             KafkaCall call, Iterable<? extends P> parts, Function<List<R>, ApiMessage> toResponse) {
         execute(call, parts, results -> call.respond(toResponse.apply(results)));
     }
 
-    /// Does all at once, and goes on when the last is done.
+    /// Executes all parts and passes their results to `next` when the last one has completed.
     void execute(KafkaCall call, Iterable<? extends P> parts, Consumer<List<R>> next) {
         call.runBlocking(
                 () -> {
@@ -58,8 +60,8 @@ record AdminBatch<P, R>(
     }
 
     private static @Nullable Void onInternalError(KafkaCall call, Throwable failure) {
-        LOG.error("an answer to an administrator cannot be made", failure);
-        call.disconnect("a request that failed");
+        LOG.error("Failed to build the response to a Kafka admin request", failure);
+        call.disconnect("the request handler failed");
         return null;
     }
 

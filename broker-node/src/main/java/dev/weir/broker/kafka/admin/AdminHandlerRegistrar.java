@@ -37,14 +37,13 @@ import org.apache.kafka.common.protocol.Errors;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Serves what administrators ask.
+/// Registers the handlers of Kafka's admin APIs, including stubs for features that Weir does not
+/// support.
 ///
-/// @param adminServices changes the cluster
-/// @param access what callers may do
-/// @param node the cluster as the clients are to see it
-/// @param usages what this node's replicas take
+/// @param node the advertised view of the cluster
+/// @param usages reports the disk usage of this node's replicas
 /// @param quorum reports the replication of the metadata log
-/// @param directories of this node, in the order in which it registers them
+/// @param directories this node's data directories, in registration order
 public record AdminHandlerRegistrar(
         AdminServices adminServices,
         AccessControl access,

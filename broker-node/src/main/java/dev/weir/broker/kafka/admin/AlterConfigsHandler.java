@@ -13,7 +13,8 @@ import org.apache.kafka.common.message.AlterConfigsResponseData.AlterConfigsReso
 
 import java.util.List;
 
-/// Replaces a configuration: what the request does not name has its default again.
+/// Handles Kafka's non-incremental AlterConfigs request, which replaces a resource's configuration.
+/// Keys that the request omits revert to their defaults.
 final class AlterConfigsHandler implements KafkaApiHandler<AlterConfigsRequestData> {
 
     private final KafkaConfigAlterer alterer;

@@ -8,7 +8,8 @@ import dev.weir.broker.security.RequestContext;
 
 import java.util.List;
 
-/// What a caller may do, as the bits by which Kafka's clients are told. Stateless.
+/// Computes the `authorized_operations` bit sets in Kafka responses, which list the ACL operations
+/// that the caller may perform on a resource (KIP-430).
 public final class AuthorizedOperations {
 
     private static final int READ = 3;

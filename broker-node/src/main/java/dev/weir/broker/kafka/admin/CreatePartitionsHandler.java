@@ -19,7 +19,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/// Gives topics more partitions.
+/// Handles Kafka's CreatePartitions request, which increases the partition count of topics. Manual
+/// replica assignments are rejected.
 public final class CreatePartitionsHandler implements KafkaApiHandler<CreatePartitionsRequestData> {
 
     private final TopicAdminService topics;
@@ -48,21 +49,22 @@ public final class CreatePartitionsHandler implements KafkaApiHandler<CreatePart
             CreatePartitionsTopic topic, CreatePartitionsRequestData request, KafkaCall call) {
         if (request.topics().findAll(topic.name()).size() > 1) {
             return reject(
-                    topic, KafkaAdminError.invalid("the request names this topic more than once"));
+                    topic,
+                    KafkaAdminError.invalid("the topic appears more than once in the request"));
         }
         if (topic.assignments() != null) {
             return reject(
                     topic,
                     KafkaAdminError.invalid(
-                            "Weir places replicas itself: give the number of partitions without an"
-                                    + " assignment"));
+                            "manual replica assignment is not supported; specify only the number of"
+                                    + " partitions"));
         }
         if (topic.count() < 1 && node.image().topics().topic(topic.name()).isPresent()) {
             return reject(
                     topic,
                     new KafkaAdminError(
                             Errors.INVALID_PARTITIONS,
-                            "a topic with " + topic.count() + " partitions"));
+                            "the partition count must be at least 1, not " + topic.count()));
         }
         boolean isSame =
                 node.image()
@@ -86,7 +88,8 @@ public final class CreatePartitionsHandler implements KafkaApiHandler<CreatePart
                                                 .setErrorMessage(null));
     }
 
-    /// Programs take the refusal for the sign that somebody was faster.
+    /// Returns the error for an unchanged count. Applications rely on it to detect that another
+    /// client added the partitions first.
     private static KafkaAdminError alreadyHasCount(CreatePartitionsTopic topic) {
         return new KafkaAdminError(
                 Errors.INVALID_PARTITIONS,

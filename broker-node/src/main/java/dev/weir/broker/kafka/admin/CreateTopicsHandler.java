@@ -23,10 +23,10 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/// Makes topics.
+/// Handles Kafka's CreateTopics request. Manual replica assignments are rejected.
 public final class CreateTopicsHandler implements KafkaApiHandler<CreateTopicsRequestData> {
 
-    /// How requests ask for the cluster's own number.
+    /// The partition count or replication factor that requests the cluster's default.
     private static final int USE_DEFAULT = -1;
 
     private static final String METADATA_TOPIC = "__cluster_metadata";
@@ -57,7 +57,7 @@ public final class CreateTopicsHandler implements KafkaApiHandler<CreateTopicsRe
     private CompletionStage<CreatableTopicResult> create(
             CreatableTopic topic, CreateTopicsRequestData request, KafkaCall call) {
         if (request.topics().findAll(topic.name()).size() > 1) {
-            return reject(topic, "the request names this topic more than once");
+            return reject(topic, "the topic appears more than once in the request");
         }
         if (topic.name().equals(METADATA_TOPIC)) {
             return reject(
@@ -66,8 +66,8 @@ public final class CreateTopicsHandler implements KafkaApiHandler<CreateTopicsRe
         if (!topic.assignments().isEmpty()) {
             return reject(
                     topic,
-                    "Weir places replicas itself: give the number of partitions and the replication"
-                            + " factor instead of an assignment");
+                    "manual replica assignment is not supported; specify the number of partitions"
+                            + " and the replication factor instead");
         }
         var configs = new TreeMap<String, String>();
         for (var config : topic.configs()) {

@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
-/// Deletes the oldest records of partitions.
+/// Handles Kafka's DeleteRecords request, which deletes a partition's records below a given offset.
 public final class DeleteRecordsHandler implements KafkaApiHandler<DeleteRecordsRequestData> {
 
     private final DeleteRecordsService records;
@@ -33,7 +33,7 @@ public final class DeleteRecordsHandler implements KafkaApiHandler<DeleteRecords
         this.records = records;
     }
 
-    /// One partition, with its place in the answer.
+    /// The request for one partition and its entry in the response.
     private record PartitionDeletion(
             PartitionRequest request, DeleteRecordsPartitionResult result) {}
 
@@ -58,8 +58,8 @@ public final class DeleteRecordsHandler implements KafkaApiHandler<DeleteRecords
             }
         }
         var caller = AdminBatch.caller(call, request.timeoutMs());
-        // The valid partitions are one metadata change, which takes one round of the quorum. If
-        // that fails as a whole, each partition is requested alone.
+        // Submit all valid partitions as one metadata change, which takes one quorum round trip. If
+        // that fails as a whole, retry each partition separately.
         new AdminBatch<List<PartitionDeletion>, Boolean>(
                         all -> delete(rejectInvalid(all, caller), caller), (_, _) -> false)
                 .execute(
@@ -77,7 +77,8 @@ public final class DeleteRecordsHandler implements KafkaApiHandler<DeleteRecords
                         });
     }
 
-    /// Returns the offsets by topic and partition. The last entry for a partition counts.
+    /// Returns the offsets by topic and partition. If a partition appears more than once, the last
+    /// entry wins.
     private static Map<String, Map<Integer, Long>> offsets(DeleteRecordsRequestData request) {
         var offsets = new LinkedHashMap<String, Map<Integer, Long>>();
         for (var topic : request.topics()) {
@@ -104,7 +105,9 @@ public final class DeleteRecordsHandler implements KafkaApiHandler<DeleteRecords
         return valid;
     }
 
-    /// @throws ApiException if one of them cannot be asked for
+    /// Deletes the records and fills in each partition's result.
+    ///
+    /// @throws ApiException if the request for any partition is invalid
     private CompletionStage<Boolean> delete(List<PartitionDeletion> parts, RequestContext caller) {
         return records.delete(parts.stream().map(PartitionDeletion::request).toList(), caller)
                 .thenApply(

@@ -19,10 +19,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/// Deletes topics, by name or by id.
+/// Handles Kafka's DeleteTopics request, by topic name or id.
 public final class DeleteTopicsHandler implements KafkaApiHandler<DeleteTopicsRequestData> {
 
-    /// Before it, requests have names alone, in a list of their own.
+    /// Earlier versions carry only names, in a separate list.
     private static final int VERSION_WITH_IDS = 6;
 
     private final TopicAdminService topics;
@@ -67,7 +67,7 @@ public final class DeleteTopicsHandler implements KafkaApiHandler<DeleteTopicsRe
                     errorResult(
                             topic,
                             KafkaAdminError.invalid(
-                                    "the request names this topic more than once")));
+                                    "the topic appears more than once in the request")));
         }
         return topics.delete(key(topic), caller)
                 .thenApply(

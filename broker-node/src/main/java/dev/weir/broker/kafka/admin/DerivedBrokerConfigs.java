@@ -17,9 +17,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToLongFunction;
 
-/// Computes the read-only broker configurations of Kafka that have no key of their own in Weir:
-/// durations in a coarser unit, and values that follow from the metadata or from built-in limits.
-/// Stateless.
+/// Computes read-only Kafka broker configurations that have no key of their own in Weir, for
+/// DescribeConfigs. They are durations in a coarser unit, such as `log.retention.hours`, and values
+/// that follow from the metadata or from built-in limits.
 final class DerivedBrokerConfigs {
 
     /// A computed configuration with its Kafka type.

@@ -13,10 +13,11 @@ import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
 import org.apache.kafka.common.protocol.Errors;
 
-/// Which brokers there are.
+/// Handles Kafka's DescribeCluster request, which returns the cluster id and the brokers. Each node
+/// reports itself as the controller.
 public final class DescribeClusterHandler implements KafkaApiHandler<DescribeClusterRequestData> {
 
-    /// The kind of address that clients use; the other one is controllers'.
+    /// The endpoint type of brokers (KIP-919), which is the only one that Weir serves.
     private static final byte BROKER_ENDPOINT_TYPE = 1;
 
     private static final byte CONTROLLER_ENDPOINT_TYPE = 2;
@@ -40,7 +41,8 @@ public final class DescribeClusterHandler implements KafkaApiHandler<DescribeClu
                     new DescribeClusterResponseData()
                             .setErrorCode(error.code())
                             .setErrorMessage(
-                                    "this is a broker's address; there is none of controllers"));
+                                    "only the broker endpoint type is supported; Weir has no"
+                                            + " separate controller endpoints"));
             return;
         }
         var response =

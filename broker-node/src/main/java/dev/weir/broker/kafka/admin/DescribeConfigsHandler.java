@@ -23,7 +23,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/// What is configured for topics and brokers, under Kafka's names.
+/// Handles `DescribeConfigs`: returns the configuration of topics, brokers and groups, using
+/// Kafka's key names.
 public final class DescribeConfigsHandler implements KafkaApiHandler<DescribeConfigsRequestData> {
 
     private final ConfigAdminService configs;
@@ -181,7 +182,9 @@ public final class DescribeConfigsHandler implements KafkaApiHandler<DescribeCon
                 .collect(Collectors.toMap(EffectiveConfigValue::name, Function.identity()));
     }
 
-    /// @param brokerKey what the key is called where it is set for brokers
+    /// Builds one config entry with its synonyms.
+    ///
+    /// @param brokerKey the name of the same setting at broker level
     private static DescribeConfigsResourceResult entry(
             String name, KafkaConfigType type, EffectiveConfigValue value, String brokerKey) {
         var synonyms = new ArrayList<DescribeConfigsSynonym>();
@@ -207,5 +210,23 @@ public final class DescribeConfigsHandler implements KafkaApiHandler<DescribeCon
                 .setSynonyms(synonyms)
                 .setConfigType(type.id())
                 .setDocumentation(value.description());
+    }
+
+    /// Maps the source of a configuration value (topic, broker, file, default and so on) to Kafka's
+    /// `ConfigSource` id. Stateless.
+    private static final class KafkaConfigSources {
+
+        private KafkaConfigSources() {}
+
+        static byte of(Source source) {
+            return switch (source) {
+                case TOPIC -> 1;
+                case BROKER -> 2;
+                case CLUSTER -> 3;
+                case FILE -> 4;
+                case DEFAULT -> 5;
+                case GROUP -> 8;
+            };
+        }
     }
 }

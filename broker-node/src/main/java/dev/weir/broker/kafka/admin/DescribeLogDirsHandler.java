@@ -21,13 +21,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/// What partitions take of this node's disks.
+/// Handles `DescribeLogDirs`: returns the capacity of this node's data directories and the size of
+/// each replica in them, in bytes.
 public final class DescribeLogDirsHandler implements KafkaApiHandler<DescribeLogDirsRequestData> {
 
     private final ReplicaDiskUsageService usages;
     private final List<Path> directories;
 
-    /// @param directories of this node, in the order in which it registers them
+    /// Creates the handler.
+    ///
+    /// @param directories this node's data directories, in the order of its broker registration
     public DescribeLogDirsHandler(ReplicaDiskUsageService usages, List<Path> directories) {
         this.usages = usages;
         this.directories = List.copyOf(directories);

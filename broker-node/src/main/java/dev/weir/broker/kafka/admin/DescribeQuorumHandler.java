@@ -29,7 +29,7 @@ public final class DescribeQuorumHandler implements KafkaApiHandler<DescribeQuor
 
     private static final int FIRST_WITH_TIMESTAMPS = 1;
 
-    /// From which version on an answer names directories and addresses.
+    /// The first version whose response includes directory ids and voter endpoints.
     private static final int FIRST_WITH_NODES = 2;
 
     private final QuorumReplicationService quorum;

@@ -27,11 +27,12 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/// Topics with their partitions, a page at a time, by name.
+/// Handles `DescribeTopicPartitions` (KIP-966): returns topics and their partitions, sorted by
+/// topic name and paginated with a cursor.
 public final class DescribeTopicPartitionsHandler
         implements KafkaApiHandler<DescribeTopicPartitionsRequestData> {
 
-    /// As many as Kafka's brokers put into an answer.
+    /// The maximum number of partitions in a response, the same as Kafka's default.
     private static final int MAX_PARTITIONS = 2_000;
 
     private final KafkaClusterView node;

@@ -28,7 +28,8 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/// Has leaders elected anew.
+/// Handles `ElectLeaders`: triggers preferred or unclean leader elections and reports the outcome
+/// for each partition.
 public final class ElectLeadersHandler implements KafkaApiHandler<ElectLeadersRequestData> {
 
     private final ClusterAdminService cluster;
@@ -48,7 +49,8 @@ public final class ElectLeadersHandler implements KafkaApiHandler<ElectLeadersRe
                         all -> elect(all, call),
                         (all, error) ->
                                 new ElectLeadersResponseData()
-                                        // The oldest version says it of each partition only.
+                                        // Version 0 has no top-level error code, only per-partition
+                                        // codes.
                                         .setErrorCode(call.version() == 0 ? 0 : error.code())
                                         .setReplicaElectionResults(errorResults(all, error)))
                 .executeAndRespond(call, List.of(request), List::getFirst);
@@ -65,7 +67,8 @@ public final class ElectLeadersHandler implements KafkaApiHandler<ElectLeadersRe
         var kind = request.electionType() == 0 ? ElectionKind.PREFERRED : ElectionKind.UNCLEAN;
         var partitions = existingPartitions(request);
         if (request.topicPartitions() != null && partitions.isEmpty()) {
-            // Only a null list selects all partitions, as an empty one does for the service.
+            // In Kafka only a null list selects all partitions, but the service treats an empty
+            // list that way, so it must not be called.
             access.requireCluster(call.caller(), Operation.ALTER);
             return CompletableFuture.completedStage(response(request, kind, new TreeSet<>()));
         }
@@ -73,7 +76,8 @@ public final class ElectLeadersHandler implements KafkaApiHandler<ElectLeadersRe
                 .thenApply(done -> response(request, kind, done.result().changed()));
     }
 
-    /// An unknown partition gets its own error and does not prevent the other elections.
+    /// Returns the requested partitions that exist. An unknown partition gets its own error and
+    /// does not prevent the other elections.
     private List<PartitionKey> existingPartitions(ElectLeadersRequestData request) {
         var partitions = new ArrayList<PartitionKey>();
         if (request.topicPartitions() == null) {

@@ -16,7 +16,8 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData.Alter
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/// Changes some keys of a configuration, all of them or none.
+/// Handles `IncrementalAlterConfigs` (KIP-339): changes individual configuration keys. The changes
+/// to each resource are applied atomically.
 final class IncrementalAlterConfigsHandler
         implements KafkaApiHandler<IncrementalAlterConfigsRequestData> {
 

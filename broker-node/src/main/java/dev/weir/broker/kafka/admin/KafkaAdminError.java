@@ -12,12 +12,13 @@ import org.apache.kafka.common.protocol.Errors;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 
-/// Why a part of a request was not carried out.
+/// The Kafka error code and message for one failed item of an admin request.
 ///
-/// @param message cause and cure, for people
+/// @param message a human-readable description of the cause and, if there is one, the remedy
 record KafkaAdminError(Errors error, String message) {
 
-    /// What made a room throw, or its answer fail.
+    /// Converts an exception from a service call, unwrapping any `CompletionException`. Unexpected
+    /// exceptions are logged and reported as internal errors.
     static KafkaAdminError of(Throwable failure) {
         var cause = failure;
         while (cause instanceof CompletionException && cause.getCause() != null) {
@@ -27,9 +28,10 @@ record KafkaAdminError(Errors error, String message) {
             return of(rejection.error());
         }
         if (cause instanceof RejectedExecutionException) {
-            return new KafkaAdminError(Errors.REQUEST_TIMED_OUT, "too many calls at once; repeat");
+            return new KafkaAdminError(
+                    Errors.REQUEST_TIMED_OUT, "too many concurrent requests; retry later");
         }
-        return of(InternalErrors.logAndConvert("an administrator's request", cause));
+        return of(InternalErrors.logAndConvert("the admin request", cause));
     }
 
     /// Translates a service error for an admin API. Overload, which includes a deadline that passed
@@ -43,7 +45,7 @@ record KafkaAdminError(Errors error, String message) {
         return new KafkaAdminError(code, error.message());
     }
 
-    /// A request that asks for what cannot be.
+    /// Returns an `INVALID_REQUEST` error with the given message.
     static KafkaAdminError invalid(String message) {
         return new KafkaAdminError(Errors.INVALID_REQUEST, message);
     }

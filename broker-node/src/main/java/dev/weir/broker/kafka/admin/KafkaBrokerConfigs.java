@@ -6,18 +6,18 @@ import dev.weir.metadata.config.ConfigKeys;
 import java.util.List;
 import java.util.Optional;
 
-/// Settings of brokers under the names that Kafka's programs know. Stateless.
+/// Maps Kafka's broker configuration names to Weir's keys or to fixed values. Stateless.
 final class KafkaBrokerConfigs {
 
-    /// A setting.
+    /// One Kafka broker setting and the source of its value.
     ///
-    /// @param name Kafka's
-    /// @param type Kafka's
-    /// @param key Weir's; empty if the value is always the same
-    /// @param fixedValue the value that is always the same, or of a key that is not set
+    /// @param name the name in Kafka
+    /// @param type the type in Kafka
+    /// @param key the corresponding Weir key, or empty if the value is fixed
+    /// @param fixedValue the value to report if `key` is empty or has no value
     record Mapping(String name, KafkaConfigType type, String key, String fixedValue) {
 
-        /// Whether it can be changed while nodes run.
+        /// Returns whether the setting can be changed without a restart.
         boolean isDynamic() {
             return ConfigKeys.key(key).isPresent();
         }
@@ -100,12 +100,13 @@ final class KafkaBrokerConfigs {
         return ALL;
     }
 
-    /// The setting that Kafka calls so.
+    /// Returns the mapping for a Kafka broker setting, if there is one.
     static Optional<Mapping> find(String name) {
         return ALL.stream().filter(each -> each.name().equals(name)).findFirst();
     }
 
-    /// What Kafka calls a topic's key where it is set for brokers.
+    /// Returns Kafka's broker-level name for a topic key, such as `log.retention.ms` for
+    /// `retention.ms`, or `key` itself if there is no mapping.
     static String ofTopicKey(String key) {
         return ALL.stream()
                 .filter(each -> each.isDynamic() && each.key().equals(key))

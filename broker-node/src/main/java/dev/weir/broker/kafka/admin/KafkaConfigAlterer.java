@@ -25,13 +25,13 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/// Changes configurations that are named as Kafka names them.
+/// Applies the changes of `AlterConfigs` and `IncrementalAlterConfigs` requests, translating
+/// Kafka's resources, key names and operations into calls to [ConfigAdminService].
 ///
-/// @param configs carries it out
-/// @param node the cluster as the clients are to see it
+/// @param node the cluster as presented to Kafka clients
 record KafkaConfigAlterer(ConfigAdminService configs, KafkaClusterView node) {
 
-    /// What is to be done with a key.
+    /// An `IncrementalAlterConfigs` operation. The ordinal is the id on the wire.
     enum Operation {
         SET,
         DELETE,
@@ -46,10 +46,10 @@ record KafkaConfigAlterer(ConfigAdminService configs, KafkaClusterView node) {
         }
     }
 
-    /// One change.
+    /// An operation on one key, which is identified by its Kafka name.
     record Change(String name, Operation operation, @Nullable String value) {}
 
-    /// Changes some keys.
+    /// Applies `changes` and leaves all other keys unchanged.
     CompletionStage<?> alter(
             KafkaConfigResource target,
             List<Change> changes,
@@ -70,7 +70,7 @@ record KafkaConfigAlterer(ConfigAdminService configs, KafkaClusterView node) {
         return submit(target, scope, values, validateOnly, caller);
     }
 
-    /// Sets these keys, and takes back all others.
+    /// Sets the given keys and removes all other values that are set on the resource.
     CompletionStage<?> replace(
             KafkaConfigResource target,
             List<Change> changes,
@@ -96,7 +96,8 @@ record KafkaConfigAlterer(ConfigAdminService configs, KafkaClusterView node) {
         return submit(target, scope, values, validateOnly, caller);
     }
 
-    /// Kafka reports an invalid value for a broker as an invalid request.
+    /// Submits the new values. As in Kafka, an invalid value for a broker is reported as
+    /// `INVALID_REQUEST` instead of `INVALID_CONFIG`.
     private CompletionStage<?> submit(
             KafkaConfigResource target,
             Scope scope,
@@ -141,7 +142,8 @@ record KafkaConfigAlterer(ConfigAdminService configs, KafkaClusterView node) {
         }
     }
 
-    /// Whether the key is unknown or read-only, so that the resource has no value to delete.
+    /// Returns whether the key is unknown or read-only, so that the resource has no value to
+    /// delete.
     private static boolean cannotBeSet(KafkaConfigResource target, String name) {
         return switch (target.type()) {
             case KafkaConfigResource.TOPIC -> ConfigKeys.key(name).isEmpty();
@@ -159,7 +161,7 @@ record KafkaConfigAlterer(ConfigAdminService configs, KafkaClusterView node) {
                         .isPresent();
     }
 
-    /// Lists are changed by what they are now.
+    /// Returns the current values if an `APPEND` or `SUBTRACT` needs them, otherwise an empty list.
     private List<EffectiveConfigValue> currentValues(
             Scope scope, List<Change> changes, RequestContext caller) {
         boolean isNeeded =
@@ -169,14 +171,14 @@ record KafkaConfigAlterer(ConfigAdminService configs, KafkaClusterView node) {
         return isNeeded ? configs.describe(scope, caller).values() : List.of();
     }
 
-    /// Weir's name of the key.
+    /// Returns the Weir key for a Kafka key name. Rejects read-only broker settings.
     private static String key(KafkaConfigResource target, String name) {
         if (target.type() != KafkaConfigResource.BROKER) {
             return name;
         }
         if (isReadOnly(name)) {
             throw new ApiException(
-                    ApiError.badField(name, "cannot be changed while the node runs"));
+                    ApiError.badField(name, "cannot be changed while the node is running"));
         }
         return KafkaBrokerConfigs.find(name).map(KafkaBrokerConfigs.Mapping::key).orElse(name);
     }
@@ -191,7 +193,9 @@ record KafkaConfigAlterer(ConfigAdminService configs, KafkaClusterView node) {
                     throw new ApiException(
                             ApiError.of(
                                     ErrorReason.INVALID_CONFIG,
-                                    change.name() + " is no list: set it instead"));
+                                    change.name()
+                                            + " is not a list, so APPEND and SUBTRACT do not apply;"
+                                            + " use SET"));
                 }
                 var elements = new LinkedHashSet<String>();
                 current.stream()

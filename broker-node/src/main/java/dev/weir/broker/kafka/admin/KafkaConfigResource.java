@@ -7,17 +7,21 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.security.TopicKey;
 
-/// Whose configuration a request is about, in Kafka's words.
+/// The topic, broker or group that a Kafka config request refers to, like Kafka's `ConfigResource`.
 ///
-/// @param type Kafka's number of the kind
-/// @param name a topic's or a group's, or a broker's number; no name: all brokers
+/// @param type Kafka's resource type id
+/// @param name the topic name, group id or broker id; an empty broker name selects the cluster-wide
+///   defaults
 record KafkaConfigResource(byte type, String name) {
 
     static final byte TOPIC = 2;
     static final byte BROKER = 4;
     static final byte GROUP = 32;
 
-    /// @throws ApiException if there is no such thing to configure
+    /// Returns the corresponding Weir configuration scope.
+    ///
+    /// @throws ApiException if the type is unsupported or the name is not the id of a registered
+    ///   broker
     Scope scope(KafkaClusterView node) {
         return switch (type) {
             case TOPIC -> new Scope.Topic(new TopicKey.ByName(name));
@@ -32,7 +36,8 @@ record KafkaConfigResource(byte type, String name) {
     private int broker(KafkaClusterView node) {
         try {
             int id = Integer.parseInt(name);
-            // Behind a gateway all nodes have one number; the node that is asked answers for it.
+            // In gateway mode all nodes advertise the same broker id, so it refers to the node that
+            // received the request.
             if (node.isGateway()) {
                 return node.nodeId();
             }
@@ -45,7 +50,8 @@ record KafkaConfigResource(byte type, String name) {
             }
             return id;
         } catch (NumberFormatException e) {
-            throw new ApiException(ApiError.badField("resource name", "must be a broker's id"));
+            throw new ApiException(
+                    ApiError.badField("resource name", "must be a numeric broker id"));
         }
     }
 }

@@ -10,7 +10,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/// What values a setting has, in Kafka's numbers.
+/// The data type of a configuration value, with the id that Kafka uses in `DescribeConfigs`
+/// responses.
 enum KafkaConfigType {
     UNKNOWN(0),
     BOOLEAN(1),
@@ -32,7 +33,7 @@ enum KafkaConfigType {
         return (byte) id;
     }
 
-    /// The type of a topic's or a group's key.
+    /// Returns the type of a topic or group key, or `UNKNOWN` if there is no such key.
     static KafkaConfigType ofTopicKey(String name) {
         if (isList(name)) {
             return LIST;
@@ -77,7 +78,7 @@ enum KafkaConfigType {
                 : Stream.of(list.split(",")).map(String::strip).distinct().toList();
     }
 
-    /// Whether a topic's key has several values, which may be added and taken away.
+    /// Returns whether a topic key is a list, and so supports `APPEND` and `SUBTRACT`.
     static boolean isList(String name) {
         return name.equals(ConfigKeys.CLEANUP_POLICY.name()) || name.endsWith("throttled.replicas");
     }

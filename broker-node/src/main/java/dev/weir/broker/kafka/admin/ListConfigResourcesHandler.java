@@ -16,8 +16,8 @@ import org.apache.kafka.common.protocol.Errors;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// Lists topics, brokers, and the groups that have a configuration of their own (KIP-1142). There
-/// are no logger or client metrics resources.
+/// Handles `ListConfigResources` (KIP-1142): lists topics, brokers, and the groups that have
+/// configuration overrides. There are no logger or client metrics resources.
 public final class ListConfigResourcesHandler
         implements KafkaApiHandler<ListConfigResourcesRequestData> {
 
@@ -44,7 +44,7 @@ public final class ListConfigResourcesHandler
     public void handle(ListConfigResourcesRequestData request, KafkaCall call) {
         var response = new ListConfigResourcesResponseData();
         var requested = request.resourceTypes();
-        // The first version knows of clients' metrics alone.
+        // Version 0 lists only client metrics resources.
         if (call.version() == 0) {
             call.respond(response);
             return;

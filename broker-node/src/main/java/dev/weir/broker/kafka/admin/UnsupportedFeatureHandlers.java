@@ -26,12 +26,15 @@ import org.apache.kafka.common.protocol.Errors;
 import java.util.List;
 import java.util.Set;
 
-/// Answers about what Weir does not have. Programs ask in passing, and go on when they hear that
-/// there is nothing. Stateless.
+/// Handles Kafka admin APIs for features that Weir does not support, such as manual partition
+/// reassignment, transactions and quotas. Stateless.
+///
+/// Many tools call these APIs routinely and continue to work if they get a well-formed empty result
+/// or error.
 final class UnsupportedFeatureHandlers {
 
     private static final String REASSIGNMENT_MESSAGE =
-            "Weir places replicas itself and does not move them on request";
+            "manual partition reassignment is not supported; Weir assigns replicas automatically";
 
     private static final Set<String> TRANSACTION_STATES =
             Set.of(
@@ -50,7 +53,7 @@ final class UnsupportedFeatureHandlers {
         call.respond(new ListPartitionReassignmentsResponseData().setErrorMessage(null));
     }
 
-    /// Refuses to move replicas; what is to be stopped does not run.
+    /// Rejects every reassignment. A cancellation gets `NO_REASSIGNMENT_IN_PROGRESS`.
     static void alterReassignments(
             AlterPartitionReassignmentsRequestData request, KafkaCall call, ClusterImage image) {
         var response = new AlterPartitionReassignmentsResponseData().setErrorMessage(null);
@@ -128,7 +131,8 @@ final class UnsupportedFeatureHandlers {
                                                                         Errors.INVALID_REQUEST
                                                                                 .code())
                                                                 .setErrorMessage(
-                                                                        "Weir has no quotas"))
+                                                                        "Weir does not support"
+                                                                                + " client quotas"))
                                         .toList()));
     }
 
@@ -148,6 +152,6 @@ final class UnsupportedFeatureHandlers {
                 new DescribeAclsResponseData()
                         .setErrorCode(Errors.SECURITY_DISABLED.code())
                         .setErrorMessage(
-                                "No Authorizer is configured: everybody may do everything"));
+                                "No Authorizer is configured; all operations are allowed"));
     }
 }

@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 
-/// Every live node is asked the same.
+/// A fan-out strategy that sends the same request to every live broker and merges the responses.
 ///
-/// @param merger adds the second answer to the first
+/// @param merger merges its second argument into its first
 record AllBrokersFanOut<Q, R>(GatewayRouter nodes, BiConsumer<R, R> merger)
         implements FanOutHandler.Strategy<Q, R> {
 

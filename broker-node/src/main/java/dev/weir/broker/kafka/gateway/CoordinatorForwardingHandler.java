@@ -11,10 +11,11 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// Hands a request whole to the coordinator of its group.
+/// Forwards a group request unchanged to the group's coordinator and relays the response (gateway
+/// mode).
 ///
-/// @param group the name of a request's group
-/// @param <Q> the request's class
+/// @param group extracts the group id from a request
+/// @param <Q> the request type
 record CoordinatorForwardingHandler<Q extends ApiMessage>(
         GatewayRouter nodes,
         KafkaApi api,
@@ -33,8 +34,11 @@ record CoordinatorForwardingHandler<Q extends ApiMessage>(
                             switch (reply) {
                                 case Reply.Received(var response, var release) ->
                                         call.respond(response, release);
-                                // The client comes again, and the group has its next coordinator.
-                                case Reply.Lost _ -> call.disconnect("the coordinator is gone");
+                                // The client will reconnect and retry, and is then routed to the
+                                // group's new coordinator.
+                                case Reply.Lost _ ->
+                                        call.disconnect(
+                                                "the connection to the group coordinator was lost");
                             }
                         });
     }

@@ -14,7 +14,8 @@ import org.apache.kafka.common.protocol.Errors;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Leaders know who writes.
+/// Splits a `DescribeProducers` request by partition leader and merges the responses (gateway
+/// mode).
 record DescribeProducersFanOut(GatewayRouter nodes)
         implements FanOutHandler.Strategy<
                 DescribeProducersRequestData, DescribeProducersResponseData> {

@@ -13,10 +13,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/// A request whose parts are other nodes': each gets its own, and the answers become one.
+/// Handles a request in gateway mode by splitting it into one sub-request per node and merging the
+/// responses into one.
 ///
-/// @param <Q> the request's class
-/// @param <R> the answer's class
+/// @param <Q> the request type
+/// @param <R> the response type
 final class FanOutHandler<Q extends ApiMessage, R extends ApiMessage>
         implements KafkaApiHandler<Q> {
 
@@ -25,21 +26,24 @@ final class FanOutHandler<Q extends ApiMessage, R extends ApiMessage>
     private final Supplier<R> newResponse;
     private final Strategy<Q, R> strategy;
 
-    /// How a kind of request is taken apart and put together.
+    /// Defines how the requests of one API are split and how their responses are merged.
     interface Strategy<Q, R> {
 
-        /// The part of each node; this one's if nobody else is to be asked.
+        /// Returns the sub-requests by node id. Items that have no other target are assigned to the
+        /// local node.
         Map<Integer, Q> split(Q request, KafkaCall call);
 
-        /// Adds the answer of one node.
+        /// Merges one node's response into `merged`.
         void merge(R merged, R part);
 
-        /// Adds what is said for a node that did not answer.
+        /// Adds errors to `merged` for a sub-request that got no response.
         ///
-        /// @return whether there is something to say; otherwise the client is to ask again
+        /// @param isSent whether the node may have received the sub-request
+        /// @return false if the failure cannot be reported in the response; the client is then
+        ///   disconnected so that it retries
         boolean addErrors(R merged, Q part, boolean isSent);
 
-        /// Whether the client wants no answer.
+        /// Returns whether the client expects no response, as with `acks=0`.
         default boolean expectsNoResponse(Q request) {
             return false;
         }
@@ -75,7 +79,9 @@ final class FanOutHandler<Q extends ApiMessage, R extends ApiMessage>
                                             }
                                             if (!isComplete[0]) {
                                                 runAll(onSent);
-                                                call.disconnect("a node did not answer");
+                                                call.disconnect(
+                                                        "a node did not respond to a forwarded"
+                                                                + " request");
                                             } else if (expectsNoResponse) {
                                                 runAll(onSent);
                                                 call.completeWithoutResponse();
@@ -88,7 +94,7 @@ final class FanOutHandler<Q extends ApiMessage, R extends ApiMessage>
         }
     }
 
-    @SuppressWarnings("unchecked") // Answers to a question are made by its own supplier.
+    @SuppressWarnings("unchecked") // Responses are created by newResponse, so they are of type R.
     private boolean collect(R merged, Q part, Reply reply, List<Runnable> onSent) {
         switch (reply) {
             case Reply.Received(var response, var release) -> {

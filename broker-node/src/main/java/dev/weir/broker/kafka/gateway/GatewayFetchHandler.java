@@ -12,7 +12,8 @@ import org.apache.kafka.common.protocol.Errors;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Reads from the leaders of all partitions at once.
+/// Handles `Fetch` in gateway mode by fetching from the leaders of all requested partitions in
+/// parallel. Fetch sessions are not supported.
 final class GatewayFetchHandler implements KafkaApiHandler<FetchRequestData> {
 
     private final GatewayRouter nodes;
@@ -56,7 +57,7 @@ final class GatewayFetchHandler implements KafkaApiHandler<FetchRequestData> {
     }
 
     private static FetchRequestData empty(FetchRequestData request) {
-        // Without a session, and from the leader, wherever the client is.
+        // Omit the session and the client's rack id, so that the leader serves a full fetch.
         return new FetchRequestData()
                 .setMaxWaitMs(request.maxWaitMs())
                 .setMinBytes(request.minBytes())

@@ -22,27 +22,30 @@ import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
-/// The fetches of one client at all nodes. The client is answered as soon as one node has
-/// something; the others go on waiting, and what comes of that is for the client's next fetch,
-/// which asks them for the same.
+/// Runs one client connection's fetches against several partition leaders and merges the results
+/// (gateway mode).
 ///
-/// **Threading:** the client connection's event loop.
+/// The client gets a response as soon as any node returns records or an error. Fetches at the other
+/// nodes stay in flight, and their results are used for the client's next fetch if it makes the
+/// same request of those nodes.
+///
+/// Not thread-safe: confined to the event loop of the client connection.
 final class GatewayFetchMultiplexer implements AutoCloseable {
 
-    /// Beyond the client's time, for answers that are on their way.
+    /// The extra time to wait after the client's `max_wait_ms`, for responses that are in transit.
     private static final long GRACE_MS = 20;
 
     private final GatewayRouter nodes;
     private final Map<Integer, NodeFetch> parts = new HashMap<>();
 
-    /// One connection a node, with at most one fetch under way.
+    /// The connections by node id. Each has at most one fetch in flight.
     private final Map<Integer, UpstreamConnection> upstreams = new HashMap<>();
 
     private @Nullable KafkaCall pendingCall;
     private @Nullable FetchRequestData pendingRequest;
     private @Nullable Future<?> timer;
 
-    /// What one node was asked.
+    /// A fetch sent to one node, and its reply once that has arrived.
     private static final class NodeFetch {
 
         private final FetchRequestData request;
@@ -89,7 +92,10 @@ final class GatewayFetchMultiplexer implements AutoCloseable {
         this.nodes = nodes;
     }
 
-    /// @param byNode what each node is to be asked
+    /// Serves a client's fetch, reusing earlier sub-requests that are identical and cancelling the
+    /// others.
+    ///
+    /// @param byNode the sub-requests by node id
     void fetch(FetchRequestData request, Map<Integer, FetchRequestData> byNode, KafkaCall call) {
         for (Iterator<Map.Entry<Integer, NodeFetch>> each = parts.entrySet().iterator();
                 each.hasNext(); ) {
@@ -207,7 +213,8 @@ final class GatewayFetchMultiplexer implements AutoCloseable {
                 onSent.add(release);
                 for (var topic : ((FetchResponseData) response).responses()) {
                     for (var data : topic.partitions()) {
-                        // The one broker that the client knows stays its leader.
+                        // Clear the leader hint, because the client must keep using the single
+                        // advertised broker.
                         data.setCurrentLeader(new FetchResponseData.LeaderIdAndEpoch());
                         byPartition.put(
                                 new PartitionRef(
@@ -227,12 +234,12 @@ final class GatewayFetchMultiplexer implements AutoCloseable {
                     }
                 }
             }
-            case null -> throw new IllegalStateException("no answer yet");
+            case null -> throw new IllegalStateException("the node has not replied yet");
         }
         return true;
     }
 
-    /// Of a node that still waits for news.
+    /// Returns an empty result, for a partition whose leader has not replied yet.
     private static PartitionData emptyPartition(int partition) {
         return new PartitionData()
                 .setPartitionIndex(partition)

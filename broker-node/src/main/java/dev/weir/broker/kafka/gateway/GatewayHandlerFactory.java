@@ -14,12 +14,16 @@ import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
 
-/// Makes of a node's handlers those of a gateway to all nodes. Stateless.
+/// Builds the handler registry for gateway mode, in which a node forwards requests to partition
+/// leaders and group coordinators on behalf of its clients. Stateless.
 public final class GatewayHandlerFactory {
 
     private GatewayHandlerFactory() {}
 
-    /// @param local handlers that show clients one broker; those for what leaders do are replaced
+    /// Returns `local` with the APIs that need a partition leader or group coordinator replaced by
+    /// forwarding handlers.
+    ///
+    /// @param local this node's handlers, configured to advertise a single broker
     public static KafkaHandlerRegistry wrap(KafkaHandlerRegistry local, GatewayRouter nodes) {
         var overrides =
                 new KafkaHandlerRegistry()

@@ -16,25 +16,29 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// The part of a request that this node answers itself.
+/// A [KafkaCall] for the part of a client's request that the gateway node serves itself. It passes
+/// the response to a callback for merging instead of writing it to the client.
 final class GatewayLocalCall implements KafkaCall {
 
     private final KafkaCall outer;
     private final Consumer<Reply> onReply;
     private final AtomicBoolean isCompleted = new AtomicBoolean();
 
-    /// Guarded by itself.
+    /// The actions to run on cancellation. Guarded by its own monitor.
     private final List<Runnable> onDisconnected = new ArrayList<>(1);
 
     private boolean isCancelled;
 
-    /// @param onReply told on the connection's event loop
+    /// Creates a call that is part of `outer`.
+    ///
+    /// @param onReply called at most once, on the connection's event loop
     GatewayLocalCall(KafkaCall outer, Consumer<Reply> onReply) {
         this.outer = outer;
         this.onReply = onReply;
     }
 
-    /// Nobody waits for the answer any more.
+    /// Signals to the handler that the response is no longer needed, by running its disconnect
+    /// actions.
     void cancel() {
         List<Runnable> actions;
         synchronized (onDisconnected) {
@@ -71,7 +75,7 @@ final class GatewayLocalCall implements KafkaCall {
 
     @Override
     public void completeWithoutResponse() {
-        disconnect("no answer");
+        disconnect("completed without a response");
     }
 
     @Override
@@ -83,7 +87,7 @@ final class GatewayLocalCall implements KafkaCall {
 
     @Override
     public void releaseRequestMemory() {
-        // Other parts of the request may still need theirs.
+        // Do nothing, because other parts of the request may still use the memory.
     }
 
     @Override
@@ -127,7 +131,7 @@ final class GatewayLocalCall implements KafkaCall {
 
     @Override
     public void onStopping(Runnable action) {
-        // Either may be what comes; the action's second run finds nothing to do.
+        // Cancellation or shutdown may come first. Running the action a second time has no effect.
         onDisconnected(action);
         outer.onStopping(action);
     }

@@ -26,13 +26,14 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// All nodes, this one too, as they are asked for clients.
+/// Routes requests in gateway mode: finds the partition leader or group coordinator and sends the
+/// request to that node, which may be the local one.
 ///
-/// @param cluster as this node knows it
-/// @param localHandlers the handlers of this node
-/// @param loops where connections to other nodes run
-/// @param channelType their kind
-/// @param coordinators who coordinates a group
+/// @param cluster this node's view of the cluster
+/// @param localHandlers this node's own handlers
+/// @param loops the event loops for connections to other nodes
+/// @param channelType the Netty channel class for those connections
+/// @param coordinators looks up the node id of a group's coordinator
 public record GatewayRouter(
         KafkaClusterView cluster,
         KafkaHandlerRegistry localHandlers,
@@ -40,8 +41,8 @@ public record GatewayRouter(
         Class<? extends Channel> channelType,
         BiFunction<String, RequestContext, CompletionStage<Integer>> coordinators) {
 
-    /// Who is to be asked about a group: its coordinator, or this node while there is none, which
-    /// has the right refusal.
+    /// Returns the id of the group's coordinator. If none is known, returns the local node, whose
+    /// handler produces the appropriate error.
     int coordinator(String group, KafkaCall call) {
         try {
             return coordinators
@@ -53,7 +54,8 @@ public record GatewayRouter(
         }
     }
 
-    /// Who is to be asked about a partition: its leader, or this node, which has the right refusal.
+    /// Returns the id of the partition's leader. If the partition is unknown or offline, returns
+    /// the local node, whose handler produces the appropriate error.
     int leader(String name, Uuid topicId, int partition) {
         var topics = cluster.image().topics();
         Optional<TopicImage> topic =
@@ -65,21 +67,22 @@ public record GatewayRouter(
                 .orElse(cluster.nodeId());
     }
 
-    /// The connections of one client.
+    /// Returns the upstream connections of the client connection that `call` arrived on.
     ClientConnections connections(KafkaCall call) {
         return call.connectionAttribute(ClientConnections.class, ClientConnections::new);
     }
 
-    /// Connections to other nodes that belong to one client's.
+    /// The connections to other nodes that were opened for one client connection and are closed
+    /// with it.
     ///
-    /// **Threading:** the client connection's event loop.
+    /// Not thread-safe: confined to the event loop of the client connection.
     final class ClientConnections implements AutoCloseable {
 
         private final Map<Integer, UpstreamConnection> byNode = new HashMap<>();
 
-        /// Asks a node.
+        /// Sends a request to a node, or to the local handlers if `node` is this node.
         ///
-        /// @param onReply told on the event loop
+        /// @param onReply called on the event loop
         void send(int node, NodeRequest request, KafkaCall call, Consumer<Reply> onReply) {
             if (node == cluster.nodeId()) {
                 localHandlers.handle(
@@ -105,9 +108,10 @@ public record GatewayRouter(
         }
     }
 
-    /// A connection of its own to another node.
+    /// Opens a new connection to another node. Returns empty if the node is not registered.
     ///
-    /// @param leases for responses with records; `null` if no fetch is sent
+    /// @param leases supplies memory leases for fetch responses; `null` if the connection is not
+    ///   used for fetches
     Optional<UpstreamConnection> open(
             int node, KafkaCall call, @Nullable Supplier<FetchMemory.Lease> leases) {
         return cluster.image()

@@ -12,13 +12,14 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
-/// Questions about several groups go to the coordinator of each.
+/// Splits a request that names several groups by group coordinator and merges the responses
+/// (gateway mode).
 ///
-/// @param groups those that a request names
-/// @param name of one of them
-/// @param withGroups the same request for these groups alone
-/// @param merger adds the second answer to the first
-/// @param <G> how the request names a group
+/// @param groups extracts the group entries from a request
+/// @param name extracts the group id from an entry
+/// @param withGroups copies a request, keeping only the given entries
+/// @param merger merges its second argument into its first
+/// @param <G> the type of a group entry in the request
 record GroupFanOut<Q, R, G>(
         GatewayRouter nodes,
         Function<Q, Collection<G>> groups,

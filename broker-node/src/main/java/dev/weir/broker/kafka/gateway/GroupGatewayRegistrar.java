@@ -34,9 +34,10 @@ import java.util.ArrayList;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// What coordinators do, for a gateway.
+/// Registers the gateway-mode handlers for the consumer group APIs, which forward each request to
+/// the group's coordinator.
 ///
-/// @param handlers to which it is added
+/// @param handlers the registry to add the handlers to
 record GroupGatewayRegistrar(GatewayRouter nodes, KafkaHandlerRegistry handlers) {
 
     void register() {
@@ -75,7 +76,8 @@ record GroupGatewayRegistrar(GatewayRouter nodes, KafkaHandlerRegistry handlers)
                 ConsumerGroupHeartbeatRequestData::new,
                 ConsumerGroupHeartbeatResponseData::new,
                 ConsumerGroupHeartbeatRequestData::groupId);
-        // Clients name one group; the few that name several have them at one coordinator.
+        // Routed by the first group: most clients name only one, and those that name several expect
+        // them to share a coordinator.
         registerSingleGroup(
                 KafkaApi.OFFSET_FETCH,
                 OffsetFetchRequestData::new,

@@ -14,7 +14,7 @@ import org.apache.kafka.common.protocol.Errors;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Leaders know where their partitions begin and end.
+/// Splits a `ListOffsets` request by partition leader and merges the responses (gateway mode).
 record ListOffsetsFanOut(GatewayRouter nodes)
         implements FanOutHandler.Strategy<ListOffsetsRequestData, ListOffsetsResponseData> {
 

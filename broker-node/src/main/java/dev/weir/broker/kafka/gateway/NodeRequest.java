@@ -7,25 +7,27 @@ import org.apache.kafka.common.protocol.ApiMessage;
 
 import java.util.function.Supplier;
 
-/// A request for one node.
+/// A Kafka request that the gateway sends to one node on behalf of a client.
 ///
-/// @param version of the client's request, which the answer has too
-/// @param newResponse makes an empty answer
+/// @param version the API version of the client's request, also used for the response
+/// @param newResponse creates an empty response to decode into
 record NodeRequest(
         KafkaApi api,
         short version,
         ApiMessage request,
         Supplier<? extends ApiMessage> newResponse) {
 
-    /// What came of it.
+    /// The outcome of a forwarded request.
     sealed interface Reply {
 
-        /// @param release run once the answer's bytes are not needed any more
+        /// The node responded.
+        ///
+        /// @param release must be run when the response's bytes are no longer needed
         record Received(ApiMessage response, Runnable release) implements Reply {}
 
-        /// No answer will come.
+        /// The request failed and no response will arrive.
         ///
-        /// @param isSent whether the node may have got the request
+        /// @param isSent whether the node may have received the request
         record Lost(boolean isSent) implements Reply {}
     }
 }

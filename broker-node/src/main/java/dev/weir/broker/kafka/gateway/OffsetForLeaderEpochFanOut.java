@@ -14,7 +14,8 @@ import org.apache.kafka.common.protocol.Errors;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Leaders know where an epoch ended.
+/// Splits an `OffsetForLeaderEpoch` request by partition leader and merges the responses (gateway
+/// mode).
 record OffsetForLeaderEpochFanOut(GatewayRouter nodes)
         implements FanOutHandler.Strategy<
                 OffsetForLeaderEpochRequestData, OffsetForLeaderEpochResponseData> {

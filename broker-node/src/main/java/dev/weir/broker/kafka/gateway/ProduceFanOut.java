@@ -13,7 +13,7 @@ import org.apache.kafka.common.protocol.Errors;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Batches go to the leaders of their partitions.
+/// Splits a `Produce` request by partition leader and merges the responses (gateway mode).
 record ProduceFanOut(GatewayRouter nodes)
         implements FanOutHandler.Strategy<ProduceRequestData, ProduceResponseData> {
 
@@ -28,8 +28,8 @@ record ProduceFanOut(GatewayRouter nodes)
                                 node,
                                 _ ->
                                         new ProduceRequestData()
-                                                // Between nodes each batch is answered, or a lost
-                                                // one would not be noticed.
+                                                // Forward acks=0 as acks=1, because a lost batch
+                                                // would otherwise go unnoticed.
                                                 .setAcks(
                                                         expectsNoResponse(request)
                                                                 ? 1
@@ -60,7 +60,8 @@ record ProduceFanOut(GatewayRouter nodes)
         for (var topic : part.responses()) {
             var topicPart = topic(merged, topic.name(), topic.topicId());
             for (var partition : topic.partitionResponses()) {
-                // The one broker that the client knows stays its leader.
+                // Clear the leader hint, because the client must keep using the single advertised
+                // broker.
                 partition.setCurrentLeader(new ProduceResponseData.LeaderIdAndEpoch());
                 topicPart.partitionResponses().add(partition);
             }

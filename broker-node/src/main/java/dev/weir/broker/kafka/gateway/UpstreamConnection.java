@@ -25,9 +25,10 @@ import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 
-/// A connection to another node for one client's requests. They are answered in their order.
+/// A Kafka-protocol connection from the gateway to another node, carrying the requests of one
+/// client. Responses arrive in request order.
 ///
-/// **Threading:** the event loop of the client's connection, which is its own too.
+/// Not thread-safe: runs on the same event loop as the client's connection.
 final class UpstreamConnection implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(UpstreamConnection.class);
@@ -46,7 +47,10 @@ final class UpstreamConnection implements AutoCloseable {
     private record PendingRequest(
             NodeRequest request, IntPredicate reserve, Consumer<Reply> onReply) {}
 
-    /// @param leases for responses with records; `null` if no fetch is sent
+    /// Starts connecting to `node`. Requests are queued until the connection is established.
+    ///
+    /// @param leases supplies memory leases for fetch responses; `null` if the connection is not
+    ///   used for fetches
     UpstreamConnection(
             EventLoop loop,
             Class<? extends Channel> type,
@@ -85,12 +89,16 @@ final class UpstreamConnection implements AutoCloseable {
         return pending != null && pending.reserve.test(responseBytes);
     }
 
-    /// Sends a fetch request, whose response is counted by the connection's leases.
+    /// Sends a fetch request. The memory for its response is accounted for by the connection's
+    /// leases.
     void submit(NodeRequest request, Consumer<Reply> onReply) {
         submit(request, _ -> true, onReply);
     }
 
-    /// @param reserve counts the response by its length; the request is lost if that returns false
+    /// Sends a request.
+    ///
+    /// @param reserve reserves memory for the response, given its length in bytes; if it returns
+    ///   false, the connection is closed and the request is reported as lost
     void submit(NodeRequest request, IntPredicate reserve, Consumer<Reply> onReply) {
         var pending = new PendingRequest(request, reserve, onReply);
         if (isClosed) {
@@ -164,7 +172,9 @@ final class UpstreamConnection implements AutoCloseable {
             } catch (RuntimeException e) {
                 frame.release().run();
                 LOG.error(
-                        "an answer of another node to {} cannot be read", pending.request.api(), e);
+                        "Failed to decode another node's response to a forwarded {} request",
+                        pending.request.api(),
+                        e);
                 pending.onReply.accept(new Reply.Lost(true));
                 close();
                 return;
@@ -179,7 +189,7 @@ final class UpstreamConnection implements AutoCloseable {
 
         @Override
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-            LOG.debug("the connection to another node failed", cause);
+            LOG.debug("Gateway connection to another node failed", cause);
             close();
         }
     }

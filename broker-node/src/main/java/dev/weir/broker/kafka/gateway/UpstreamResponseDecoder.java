@@ -15,19 +15,20 @@ import java.util.ArrayDeque;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 
-/// Splits the bytes from another node into responses, and passes each on as a [Response]. A large
-/// response is read only once there is memory for it; until then the connection is not read.
+/// A Netty handler that splits the byte stream from another node into length-prefixed Kafka
+/// responses and emits each as a [Response]. A large response is read only after memory has been
+/// reserved for it; reading is paused until then.
 ///
-/// **Threading:** the connection's event loop.
+/// Not thread-safe: confined to the connection's event loop.
 final class UpstreamResponseDecoder extends ChannelInboundHandlerAdapter {
 
-    /// Responses up to this size are not counted: they are few per connection, and must not wait
-    /// behind the records of other clients.
+    /// Responses up to this size need no lease: there are few per connection, and they must not
+    /// wait behind the records of other clients.
     private static final int MAX_UNCOUNTED_BYTES = 16 << 10;
 
     private static final int MAX_RESPONSE_BYTES = 1 << 30;
 
-    /// A response without its length.
+    /// A response frame without its length prefix.
     ///
     /// @param release must be run once, when the bytes are no longer used
     record Response(ByteBuffer bytes, Runnable release) {}
@@ -40,8 +41,12 @@ final class UpstreamResponseDecoder extends ChannelInboundHandlerAdapter {
     private FetchMemory.@Nullable Lease lease;
     private @Nullable ByteBuf body;
 
-    /// @param leases `null` if the responses carry no records; they then need not be released
-    /// @param reserve counts a response without records by its length, and returns whether it fits
+    /// Creates a decoder.
+    ///
+    /// @param leases supplies memory leases; `null` if the responses carry no records, in which
+    ///   case they need not be released
+    /// @param reserve used if `leases` is `null`: reserves memory for a response of the given
+    ///   length and returns whether it fits
     UpstreamResponseDecoder(@Nullable Supplier<FetchMemory.Lease> leases, IntPredicate reserve) {
         this.reserve = reserve;
         this.leases = leases;
@@ -77,7 +82,7 @@ final class UpstreamResponseDecoder extends ChannelInboundHandlerAdapter {
 
     private void allocate(ChannelHandlerContext ctx) {
         if (length <= 0 || length > MAX_RESPONSE_BYTES) {
-            throw new IllegalArgumentException("a response claims " + length + " bytes");
+            throw new IllegalArgumentException("invalid response length: " + length + " bytes");
         }
         if (leases == null && !reserve.test(length)) {
             throw new IllegalStateException("no memory for a response of " + length + " bytes");

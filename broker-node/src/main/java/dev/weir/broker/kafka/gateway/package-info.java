@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// One broker in the eyes of Kafka's clients, where they reach only one address: a load balancer's,
-/// or a forwarded port. What another node leads or coordinates is asked of that node in Kafka's own
-/// protocol, at its internal address, over connections that belong to the client's.
+/// Gateway mode, in which the whole cluster appears to Kafka clients as a single broker. It serves
+/// clients that can reach only one address, such as a load balancer or a forwarded port.
 ///
-/// Splits requests and puts answers together; decides nothing else. The handlers of the node itself
-/// answer its own part.
+/// [GatewayHandlerFactory] replaces the handlers of APIs that must reach a partition leader or a
+/// group coordinator. [GatewayRouter] selects the target node. Requests for other nodes are
+/// forwarded in the Kafka protocol to their internal addresses, over an [UpstreamConnection] that
+/// belongs to the client's connection. The local node's share goes to its regular handlers.
+///
+/// This package only splits requests and merges responses ([FanOutHandler]). All other decisions
+/// are made by the target nodes.
 @NullMarked
 package dev.weir.broker.kafka.gateway;
 

@@ -27,7 +27,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// Shows groups to whose members the cluster assigns.
+/// Handles `ConsumerGroupDescribe`: describes groups that use the consumer protocol (KIP-848), in
+/// which the coordinator assigns partitions.
 public final class ConsumerGroupDescribeHandler
         implements KafkaApiHandler<ConsumerGroupDescribeRequestData> {
 
@@ -77,7 +78,7 @@ public final class ConsumerGroupDescribeHandler
                 group.members().stream()
                         .mapToInt(member -> Math.toIntExact(member.state().epoch()))
                         .max()
-                        // A group without members has had some, so its epoch is not 0.
+                        // An empty group had members before, so its epoch is not 0.
                         .orElse(1);
         var described = new DescribedGroup();
         if (request.includeAuthorizedOperations()) {

@@ -31,12 +31,13 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
-/// A heartbeat of a member whose partitions the coordinator assigns: it says what it reads, and the
-/// answer says what it may read.
+/// Handles `ConsumerGroupHeartbeat` (KIP-848), with which a consumer joins or leaves a group,
+/// reports its subscription and owned partitions, and receives its assignment.
 public final class ConsumerGroupHeartbeatHandler
         implements KafkaApiHandler<ConsumerGroupHeartbeatRequestData> {
 
-    /// With -1 it leaves for good.
+    /// The member epoch with which a static member leaves temporarily. An epoch of -1 leaves
+    /// permanently.
     static final int STATIC_LEAVE_EPOCH = -2;
 
     private static final int DEFAULT_REBALANCE_TIMEOUT_MS = 60_000;
@@ -72,7 +73,7 @@ public final class ConsumerGroupHeartbeatHandler
                         .thenAccept(call::respond);
     }
 
-    /// What no member can say.
+    /// Returns the error for a malformed request or an unknown assignor, or `NONE`.
     private static Errors validate(ConsumerGroupHeartbeatRequestData request, short version) {
         if (!isWellFormed(request, version)) {
             return Errors.INVALID_REQUEST;
@@ -123,7 +124,7 @@ public final class ConsumerGroupHeartbeatHandler
             return Errors.FENCED_INSTANCE_ID;
         }
         var error = GroupErrorMapper.of(failure);
-        // The group's members are of another kind.
+        // The group has members that use another protocol.
         return error == Errors.NON_EMPTY_GROUP ? Errors.GROUP_ID_NOT_FOUND : error;
     }
 

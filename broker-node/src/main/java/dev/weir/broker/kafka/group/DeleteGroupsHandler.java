@@ -11,7 +11,7 @@ import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupRe
 
 import java.util.LinkedHashSet;
 
-/// Forgets groups without members.
+/// Handles `DeleteGroups`: deletes groups that have no members.
 public final class DeleteGroupsHandler implements KafkaApiHandler<DeleteGroupsRequestData> {
 
     private final LocalGroupService groups;

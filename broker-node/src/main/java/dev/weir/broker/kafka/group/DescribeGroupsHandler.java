@@ -18,10 +18,12 @@ import org.apache.kafka.common.protocol.Errors;
 
 import java.util.List;
 
-/// Describes classic groups, and groups that have offsets but never had members.
+/// Handles `DescribeGroups`: describes classic groups, including groups that have committed offsets
+/// but never had members.
 public final class DescribeGroupsHandler implements KafkaApiHandler<DescribeGroupsRequestData> {
 
-    /// Older clients take a group that there is not for one that is dead.
+    /// The first version that reports `GROUP_ID_NOT_FOUND`. Older versions report an unknown group
+    /// as `Dead`, without an error.
     private static final int FIRST_WITH_GROUP_NOT_FOUND = 6;
 
     private final LocalGroupService groups;

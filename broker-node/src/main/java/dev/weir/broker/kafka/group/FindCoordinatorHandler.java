@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/// Says which node coordinates a group.
+/// Handles `FindCoordinator`: returns the broker that coordinates a group.
 public final class FindCoordinatorHandler implements KafkaApiHandler<FindCoordinatorRequestData> {
 
     private static final int FIRST_WITH_BATCHING = 4;
@@ -50,7 +50,8 @@ public final class FindCoordinatorHandler implements KafkaApiHandler<FindCoordin
 
     private CompletionStage<Coordinator> find(String key, byte type, KafkaCall call) {
         if (type != GROUP) {
-            // There are no transactions yet; this code ends a transactional producer at once.
+            // Transactions are not supported yet. This error is fatal for a transactional producer,
+            // so it fails immediately.
             return CompletableFuture.completedStage(
                     errorResult(
                             key,
@@ -78,7 +79,7 @@ public final class FindCoordinatorHandler implements KafkaApiHandler<FindCoordin
     }
 
     private Coordinator errorResult(String key, Errors cause) {
-        // To look for the coordinator anew is what the client does already.
+        // NOT_COORDINATOR asks the client to look up the coordinator, which it is already doing.
         var error = cause == Errors.NOT_COORDINATOR ? Errors.COORDINATOR_NOT_AVAILABLE : cause;
         return new Coordinator()
                 .setKey(key)

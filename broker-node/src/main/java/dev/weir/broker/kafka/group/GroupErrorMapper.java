@@ -10,7 +10,7 @@ import org.apache.kafka.common.protocol.Errors;
 
 import java.util.concurrent.CompletionException;
 
-/// Refusals that are about groups, in Kafka's codes. Stateless.
+/// Maps group coordinator errors to Kafka error codes. Stateless.
 final class GroupErrorMapper {
 
     private GroupErrorMapper() {}
@@ -30,7 +30,8 @@ final class GroupErrorMapper {
         };
     }
 
-    /// What a room threw, or a call of it failed with.
+    /// Maps an exception from a service call, unwrapping a `CompletionException`. Unexpected
+    /// exceptions become `UNKNOWN_SERVER_ERROR`.
     static Errors of(Throwable failure) {
         return cause(failure) instanceof ApiException rejection
                 ? of(rejection.error().reason())

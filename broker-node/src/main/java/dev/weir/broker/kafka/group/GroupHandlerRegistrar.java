@@ -22,13 +22,15 @@ import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 
-/// All requests about groups, with their handlers.
+/// Registers the handlers for all of Kafka's consumer group APIs.
 public final class GroupHandlerRegistrar {
 
     private GroupHandlerRegistrar() {}
 
-    /// @param groups what members ask
-    /// @param localGroups what those ask who look after groups
+    /// Adds the group handlers to `handlers`.
+    ///
+    /// @param groups serves coordinator lookups, membership requests and offset commits
+    /// @param localGroups serves offset fetches and administrative requests
     public static void register(
             KafkaHandlerRegistry handlers,
             GroupMembershipService groups,

@@ -9,10 +9,11 @@ import org.jspecify.annotations.Nullable;
 import java.net.InetSocketAddress;
 import java.util.UUID;
 
-/// What members say about themselves. Stateless.
+/// Helpers that convert a group member's identifying fields (member id, instance id, client id and
+/// host) between Kafka's and Weir's representations. Stateless.
 final class GroupMemberFields {
 
-    /// Longer names are cut: they are for people.
+    /// The length to which names are truncated. They are only informational.
     private static final int MAX_NAME_LENGTH = 200;
 
     private GroupMemberFields() {}
@@ -30,7 +31,7 @@ final class GroupMemberFields {
         return new ClassicRequest.MemberIdentity(memberId, orEmpty(instanceId), generation);
     }
 
-    /// The program's name.
+    /// Returns the request's client id, truncated to [#MAX_NAME_LENGTH] characters.
     static String clientId(KafkaCall call) {
         return truncate(call.clientId());
     }
@@ -39,14 +40,16 @@ final class GroupMemberFields {
         return name.length() > MAX_NAME_LENGTH ? name.substring(0, MAX_NAME_LENGTH) : name;
     }
 
-    /// Where it calls from, as Kafka writes it.
+    /// Returns the client's address in Kafka's format, such as `/10.0.0.1`, or an empty string if
+    /// it has no IP address.
     static String host(KafkaCall call) {
         return call.caller().address() instanceof InetSocketAddress address
                 ? "/" + address.getAddress().getHostAddress()
                 : "";
     }
 
-    /// An id that never comes again, and tells people whose it is.
+    /// Generates a unique member id, prefixed with the instance id or client id so that operators
+    /// can recognize the member.
     static String newId(String instanceId, String clientId) {
         return truncate(instanceId.isEmpty() ? clientId : instanceId) + "-" + UUID.randomUUID();
     }

@@ -11,7 +11,8 @@ import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.HeartbeatResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
-/// A member of a classic group is alive, and hears whether it has to join again.
+/// Handles `Heartbeat` for classic groups: renews a member's session and reports whether the member
+/// must rejoin.
 public final class HeartbeatHandler implements KafkaApiHandler<HeartbeatRequestData> {
 
     private final GroupMembershipService groups;

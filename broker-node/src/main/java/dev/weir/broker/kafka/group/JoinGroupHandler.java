@@ -17,7 +17,8 @@ import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.JoinGroupResponseData.JoinGroupResponseMember;
 import org.apache.kafka.common.protocol.Errors;
 
-/// A program wants to be in a classic group's next generation. It waits for the others.
+/// Handles `JoinGroup`: adds a member to the next generation of a classic group. The response is
+/// delayed until the join phase of the rebalance completes.
 public final class JoinGroupHandler implements KafkaApiHandler<JoinGroupRequestData> {
 
     private static final int FIRST_REQUIRING_MEMBER_ID = 4;
@@ -75,7 +76,7 @@ public final class JoinGroupHandler implements KafkaApiHandler<JoinGroupRequestD
                 GroupMemberFields.clientId(call),
                 GroupMemberFields.host(call),
                 sessionTimeoutMs,
-                // The oldest clients name one time for both.
+                // Version 0 has no rebalance timeout and uses the session timeout for both.
                 request.rebalanceTimeoutMs() > 0 ? request.rebalanceTimeoutMs() : sessionTimeoutMs,
                 request.protocols().stream()
                         .map(
@@ -101,7 +102,8 @@ public final class JoinGroupHandler implements KafkaApiHandler<JoinGroupRequestD
                             reason == ClassicGroupError.WRONG_GROUP_TYPE
                                     ? Errors.INCONSISTENT_GROUP_PROTOCOL
                                     : GroupErrorMapper.of(reason));
-            default -> throw new IllegalStateException("not for a join: " + result);
+            default ->
+                    throw new IllegalStateException("unexpected result for JoinGroup: " + result);
         };
     }
 
@@ -138,5 +140,25 @@ public final class JoinGroupHandler implements KafkaApiHandler<JoinGroupRequestD
                 .setGenerationId(-1)
                 .setProtocolName(version >= FIRST_WITH_TYPE ? null : "")
                 .setMemberId(request.memberId());
+    }
+
+    /// Per-connection state that notifies the group coordinator when a connection that carried a
+    /// `JoinGroup` request closes. The coordinator then stops waiting for a member that cannot have
+    /// received its join response.
+    ///
+    /// Not thread-safe: confined to the connection's event loop.
+    private static final class JoinGroupConnection implements AutoCloseable {
+
+        private Runnable action = () -> {};
+
+        /// Sets the action to run on close, replacing that of any earlier join.
+        void setOnClose(Runnable next) {
+            action = next;
+        }
+
+        @Override
+        public void close() {
+            action.run();
+        }
     }
 }

@@ -5,7 +5,8 @@ import dev.weir.broker.group.classic.core.ConsumerProtocolParser;
 import dev.weir.broker.group.core.GroupSnapshot;
 import dev.weir.broker.group.core.GroupSummary;
 
-/// What Kafka's clients call the kinds and states of groups. Stateless.
+/// Maps a group's type and state to the strings that Kafka uses, such as `classic` and
+/// `PreparingRebalance`. Stateless.
 final class KafkaGroupStates {
 
     static final String DEAD = "Dead";

@@ -15,7 +15,7 @@ import org.apache.kafka.common.protocol.Errors;
 
 import java.util.List;
 
-/// Members of a classic group go for good.
+/// Handles `LeaveGroup`: removes one or more members from a classic group.
 public final class LeaveGroupHandler implements KafkaApiHandler<LeaveGroupRequestData> {
 
     private static final int FIRST_WITH_BATCHING = 3;
@@ -77,7 +77,8 @@ public final class LeaveGroupHandler implements KafkaApiHandler<LeaveGroupReques
                 yield response;
             }
             case ClassicResponse.Rejected(var reason) -> errorResponse(GroupErrorMapper.of(reason));
-            default -> throw new IllegalStateException("not for one who leaves: " + result);
+            default ->
+                    throw new IllegalStateException("unexpected result for LeaveGroup: " + result);
         };
     }
 

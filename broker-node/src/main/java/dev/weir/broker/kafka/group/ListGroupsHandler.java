@@ -13,7 +13,8 @@ import org.apache.kafka.common.protocol.Errors;
 
 import java.util.List;
 
-/// Names the groups that this node coordinates. Clients ask every node.
+/// Handles `ListGroups`: lists the groups that this node coordinates. Clients send the request to
+/// every broker.
 public final class ListGroupsHandler implements KafkaApiHandler<ListGroupsRequestData> {
 
     private final LocalGroupService groups;

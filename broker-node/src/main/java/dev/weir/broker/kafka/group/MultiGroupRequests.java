@@ -16,20 +16,21 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// Requests that ask the same of several groups. Stateless.
+/// Helpers that run an asynchronous coordinator operation for each group in a request, with bounded
+/// concurrency, and collect the results. Stateless.
 final class MultiGroupRequests {
 
-    /// The number of elements of one request that wait for the coordinator at a time. It bounds
-    /// their memory, and lets the heartbeats of other clients through.
+    /// The maximum number of elements of one request that are in flight at the coordinator. It
+    /// bounds their memory use and keeps them from delaying other clients' heartbeats.
     private static final int MAX_IN_FLIGHT = 256;
 
     private MultiGroupRequests() {}
 
-    /// Asks for each, and goes on with all answers in the same order. See
-    /// [ResponseCollector#collect] for answers that do not fit.
+    /// Runs `operation` for each element and returns the results in request order. See
+    /// [ResponseCollector#collect] for results that exceed the memory limit.
     ///
-    /// @param operation may throw what the room refuses
-    /// @param onError what stands for an answer that there is none of
+    /// @param operation may throw if the service rejects the element
+    /// @param onError builds the result for an element that failed
     static <Q, A> CompletionStage<List<A>> executeAll(
             KafkaCall call,
             Collection<Q> requests,
@@ -55,13 +56,13 @@ final class MultiGroupRequests {
 
     private static <Q, A> CompletableFuture<List<A>> executeBatch(
             KafkaCall call, List<Q> batch, Function<Q, CompletableFuture<A>> resultOf) {
-        // Equal elements share their answer.
+        // Duplicate elements share one result.
         var results = new HashMap<Q, CompletableFuture<A>>();
         return ResponseCollector.<Q, A>collect(
                 call, batch, each -> results.computeIfAbsent(each, resultOf));
     }
 
-    /// A question whose refusal always comes with its answer, never as an exception.
+    /// Runs `operation`, converting a thrown exception into a failed future.
     static <A> CompletableFuture<A> execute(Supplier<CompletionStage<A>> operation) {
         try {
             return operation.get().toCompletableFuture();

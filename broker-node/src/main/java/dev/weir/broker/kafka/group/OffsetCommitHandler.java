@@ -28,7 +28,8 @@ import java.util.ArrayList;
 import java.util.OptionalInt;
 import java.util.function.BiFunction;
 
-/// A member, or a program without membership, says how far a group got.
+/// Handles `OffsetCommit`: stores a group's offsets on behalf of a member, or of a client that is
+/// not a member, such as an admin tool.
 public final class OffsetCommitHandler implements KafkaApiHandler<OffsetCommitRequestData> {
 
     private static final int FIRST_WITH_GROUP_NOT_FOUND = 9;

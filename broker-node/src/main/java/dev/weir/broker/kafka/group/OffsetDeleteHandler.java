@@ -22,7 +22,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/// Forgets how far a group got in topics that no member reads.
+/// Handles `OffsetDelete` (KIP-496): deletes a group's committed offsets for topics to which no
+/// member is subscribed.
 public final class OffsetDeleteHandler implements KafkaApiHandler<OffsetDeleteRequestData> {
 
     private final LocalGroupService groups;
@@ -35,7 +36,7 @@ public final class OffsetDeleteHandler implements KafkaApiHandler<OffsetDeleteRe
 
     @Override
     public void handle(OffsetDeleteRequestData request, KafkaCall call) {
-        // Clients look for another coordinator only if the error is the whole response's.
+        // Clients look up the coordinator again only after a top-level error.
         var _ =
                 MultiGroupRequests.execute(() -> groups.describe(request.groupId(), call.caller()))
                         .thenCompose(group -> delete(group, request, call))
@@ -68,7 +69,8 @@ public final class OffsetDeleteHandler implements KafkaApiHandler<OffsetDeleteRe
                         });
     }
 
-    /// @return fails if the error concerns the whole group
+    /// Deletes the offsets for one topic. The returned stage fails if an error applies to the whole
+    /// group.
     private CompletionStage<OffsetDeleteResponseTopic> delete(
             GroupSnapshot group, OffsetDeleteRequestTopic requested, KafkaCall call) {
         var topic = node.image().topics().topic(requested.name()).orElse(null);
@@ -97,7 +99,8 @@ public final class OffsetDeleteHandler implements KafkaApiHandler<OffsetDeleteRe
                                         : CompletableFuture.failedStage(failure));
     }
 
-    /// @param code for the partitions that exist
+    /// Builds a topic's result, with `code` for the partitions that exist and
+    /// `UNKNOWN_TOPIC_OR_PARTITION` for the others.
     private static OffsetDeleteResponseTopic response(
             OffsetDeleteRequestTopic topic, List<Integer> existing, Errors code) {
         var known = Set.copyOf(existing);

@@ -34,7 +34,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/// Says how far groups got. Of a group that nobody knows that is nowhere, and no error.
+/// Handles `OffsetFetch`: returns the committed offsets of one or more groups. An unknown group is
+/// not an error; it has no offsets.
 public final class OffsetFetchHandler implements KafkaApiHandler<OffsetFetchRequestData> {
 
     private static final int FIRST_WITH_GROUP_ERROR = 2;
@@ -75,7 +76,8 @@ public final class OffsetFetchHandler implements KafkaApiHandler<OffsetFetchRequ
                                                                 .setGroups(found)));
     }
 
-    /// A member of the consumer protocol sends its id and epoch, which must be current (KIP-848).
+    /// Validates the member id and epoch that a consumer-protocol member sends, which must be
+    /// current (KIP-848).
     private CompletionStage<Errors> checkMember(OffsetFetchRequestGroup requested, KafkaCall call) {
         if (requested.memberId() == null && requested.memberEpoch() < 0) {
             return CompletableFuture.completedStage(Errors.NONE);
@@ -118,7 +120,7 @@ public final class OffsetFetchHandler implements KafkaApiHandler<OffsetFetchRequ
                 .setErrorCode(error.code());
     }
 
-    /// The only group of an older request, as newer ones have several.
+    /// Converts a single-group request (before version 8) to the batched form.
     private static OffsetFetchRequestGroup group(OffsetFetchRequestData request) {
         var topics = request.topics();
         return new OffsetFetchRequestGroup()

@@ -14,7 +14,8 @@ import org.apache.kafka.common.protocol.Errors;
 
 import java.util.HashMap;
 
-/// A member of a classic group wants its part of the work. The leader brings everybody's.
+/// Handles `SyncGroup` for classic groups: the group leader submits the assignments, and each
+/// member receives its own.
 public final class SyncGroupHandler implements KafkaApiHandler<SyncGroupRequestData> {
 
     private final GroupMembershipService groups;
@@ -62,7 +63,8 @@ public final class SyncGroupHandler implements KafkaApiHandler<SyncGroupRequestD
                             .setProtocolName(generation.protocol())
                             .setAssignment(assignment.toByteArray());
             case ClassicResponse.Rejected(var reason) -> errorResponse(GroupErrorMapper.of(reason));
-            default -> throw new IllegalStateException("not for a sync: " + result);
+            default ->
+                    throw new IllegalStateException("unexpected result for SyncGroup: " + result);
         };
     }
 

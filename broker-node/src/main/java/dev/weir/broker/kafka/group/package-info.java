@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Kafka's requests about groups: to be a member, to say how far one got, and to look after groups.
+/// Handlers for Kafka's consumer group APIs: membership (the classic protocol and KIP-848),
+/// committed offsets, and group administration.
+///
+/// There is one handler per API, registered by [GroupHandlerRegistrar]. Each translates its request
+/// into calls to `GroupMembershipService` or `LocalGroupService`, and [GroupErrorMapper] translates
+/// the errors.
 @NullMarked
 package dev.weir.broker.kafka.group;
 

@@ -19,23 +19,26 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 
-/// Makes topics that clients ask for, where the node is told to.
+/// Creates the missing topics that a `Metadata` request names, if automatic topic creation is
+/// enabled.
 ///
-/// @param isEnabled whether it is
+/// @param isEnabled the value of `auto.create.topics.enable`
 public record AutoTopicCreator(TopicAdminService topics, boolean isEnabled) {
 
     private static final Logger LOG = LoggerFactory.getLogger(AutoTopicCreator.class);
 
-    /// How long a question waits for its topics. Clients ask again.
+    /// The maximum time that a request waits for its topics to be created. Clients retry
+    /// afterwards.
     private static final long TIMEOUT_MS = 10_000;
 
-    /// Topics that one question may make. Clients ask again for the rest.
+    /// The maximum number of topics that one request creates. The rest are created when the client
+    /// retries.
     private static final int MAX_TOPICS_PER_REQUEST = 100;
 
-    /// Makes those that are not there, and goes on when they are, or cannot be made: then the
-    /// answer says that they are missing.
+    /// Creates the missing topics and runs `callback` when every creation has finished or failed. A
+    /// topic that could not be created is then reported as unknown.
     ///
-    /// @param names as the client has them; `null` for topics that it names by id
+    /// @param names the requested names; `null` for a topic that is requested by id
     void create(
             Collection<@Nullable String> names,
             ClusterImage image,
@@ -75,13 +78,13 @@ public record AutoTopicCreator(TopicAdminService topics, boolean isEnabled) {
                     .handle(
                             (created, failure) -> {
                                 if (failure != null) {
-                                    LOG.debug("no topic {} is made", name, failure);
+                                    LOG.debug("Failed to auto-create topic {}", name, failure);
                                 }
                                 return created;
                             })
                     .toCompletableFuture();
         } catch (RuntimeException rejected) {
-            LOG.debug("no topic {} is made", name, rejected);
+            LOG.debug("Failed to auto-create topic {}", name, rejected);
             return CompletableFuture.completedFuture(null);
         }
     }

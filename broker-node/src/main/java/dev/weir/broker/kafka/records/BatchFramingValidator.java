@@ -21,7 +21,9 @@ final class BatchFramingValidator {
 
     private BatchFramingValidator() {}
 
-    /// @param records from index 0 to the limit
+    /// Validates the framing of one partition's records.
+    ///
+    /// @param records the bytes from index 0 to the limit
     /// @return `NONE` if the records can be passed on to the partition
     static Errors check(ByteBuffer records, short version) {
         if (records.limit() <= RecordBatchFormat.MAGIC_POSITION) {
@@ -48,9 +50,9 @@ final class BatchFramingValidator {
         return Errors.NONE;
     }
 
-    /// Returns whether the base offset is 0, as producers must send it.
+    /// Returns whether the base offset is 0, as required of producers.
     ///
-    /// @param records have passed [#check]
+    /// @param records must have passed [#check]
     static boolean startsAtZero(ByteBuffer records) {
         return RecordBatch.peek(records, 0).baseOffset() == 0;
     }

@@ -17,15 +17,16 @@ import org.jspecify.annotations.Nullable;
 import java.util.List;
 import java.util.OptionalInt;
 
-/// One partition that a client reads, and how far.
+/// The state of one partition in a fetch session: the client's fetch offset and limits, the offsets
+/// last reported to it, and the data for the response being built.
 ///
-/// **Threading:** the turns of its [FetchSession].
+/// Not thread-safe: confined to the serial executor of its [FetchSession].
 final class CachedPartition {
 
-    /// Which partition it is. Clients name topics by name or by id, never by both.
+    /// Identifies a partition. Clients give either the topic name or the topic id, never both.
     record Key(String topic, Uuid topicId, int partition) {}
 
-    /// Between answers.
+    /// The placeholder used between responses.
     private static final PartitionData NO_DATA = new PartitionData();
 
     private final Key key;
@@ -33,23 +34,23 @@ final class CachedPartition {
     private int maxBytes = 1;
     private int leaderEpoch;
 
-    /// What the client knows of the partition's bounds.
+    /// The offsets last sent to the client, or -1 if it must be sent them again.
     private long lastSentHighWatermark = -1;
 
     private long lastSentLogStartOffset = -1;
 
-    /// What is to be sent; owned.
+    /// The records for the response. This object owns the slice.
     private @Nullable LogSlice slice;
 
-    /// What came while too little was there to answer: looked at, and to be read again with what
-    /// comes behind it.
+    /// The size of the records that arrived while the fetch was still below `min_bytes`. They were
+    /// released, and are read again together with later records.
     private long observedBytes;
 
     private long observedEndOffset;
     private @Nullable Partition replica;
     private boolean allowsFollower;
 
-    /// Whether the replica was found for the answer that is made.
+    /// Whether the replica has been resolved for the current response.
     private boolean isResolved;
 
     private @Nullable PendingFetch pending;
@@ -64,7 +65,8 @@ final class CachedPartition {
         return key;
     }
 
-    /// Takes what the client says. What waits for the old position is withdrawn.
+    /// Applies the client's new offset, size limit and leader epoch, and cancels any read pending
+    /// at the old offset.
     void update(FetchPartition requested) {
         cancel();
         offset = requested.fetchOffset();
@@ -72,12 +74,12 @@ final class CachedPartition {
         leaderEpoch = Math.max(-1, requested.currentLeaderEpoch());
     }
 
-    /// The offset that the client fetches from.
+    /// Returns the offset that the client fetches from.
     long offset() {
         return offset;
     }
 
-    /// The leader epoch that the client knows, or -1 if it sent none.
+    /// Returns the leader epoch that the client sent, or -1 if it sent none.
     int leaderEpoch() {
         return leaderEpoch;
     }
@@ -86,7 +88,7 @@ final class CachedPartition {
         return maxBytes;
     }
 
-    /// A new answer begins.
+    /// Resets the per-response state and returns this partition's entry for a new response.
     PartitionData startResponse(byte isolationLevel) {
         observedBytes = 0;
         observedEndOffset = offset;
@@ -96,29 +98,34 @@ final class CachedPartition {
                         .setPartitionIndex(key.partition())
                         .setHighWatermark(-1)
                         .setRecords(MemoryRecords.EMPTY)
-                        // Clients that read committed records only want a list, the others none.
+                        // read_committed clients expect an empty list; read_uncommitted clients
+                        // expect null.
                         .setAbortedTransactions(isolationLevel == 0 ? null : List.of());
         return responseData;
     }
 
-    /// The answer is given: it has the records, which are not to be held here as well.
+    /// Drops the reference to the entry that was sent, so that the session does not retain its
+    /// records.
     void finishResponse() {
         responseData = NO_DATA;
     }
 
-    /// What the answer says of it.
+    /// Returns this partition's entry in the current response.
     PartitionData responseData() {
         return responseData;
     }
 
-    /// @param allowsFollower whether a replica that follows may answer
+    /// Sets the replica to read from.
+    ///
+    /// @param allowsFollower whether a follower may serve the fetch
     void setReplica(Partition found, boolean allowsFollower) {
         replica = found;
         this.allowsFollower = allowsFollower;
         isResolved = true;
     }
 
-    /// Whether there may be something to read now; where it stands is noted.
+    /// Returns whether a read may find something, and copies the replica's current offsets into the
+    /// response if its log is open.
     boolean refreshAndCheckForData() {
         var found = replica();
         var status = found.status();
@@ -143,12 +150,12 @@ final class CachedPartition {
                 .setLogStartOffset(logStartOffset);
     }
 
-    /// Reads what there is.
+    /// Reads the available records at the fetch offset without waiting.
     void read(int limitBytes, FetchListener listener) {
         var _ = fetch(offset, Math.min(maxBytes, limitBytes), false, listener);
     }
 
-    /// Waits for more than was seen.
+    /// Starts a read that waits for records beyond those already observed.
     void await(FetchListener listener) {
         pending = fetch(observedEndOffset, maxBytes, true, listener);
     }
@@ -167,12 +174,12 @@ final class CachedPartition {
                         listener);
     }
 
-    /// The number of the next fetch, for [#isCurrent].
+    /// Returns the id that the next read will have, for [#isCurrent].
     int nextFetchId() {
         return fetchId + 1;
     }
 
-    /// Whether an outcome is that of the last fetch, which nobody withdrew.
+    /// Returns whether `id` belongs to the latest read and that read was not cancelled.
     boolean isCurrent(int id) {
         return id == fetchId;
     }
@@ -185,7 +192,7 @@ final class CachedPartition {
         pending = null;
     }
 
-    /// Wants no outcome any more.
+    /// Cancels any pending read, so that its outcome is ignored.
     void cancel() {
         fetchId++;
         if (pending != null) {
@@ -194,29 +201,29 @@ final class CachedPartition {
         }
     }
 
-    /// Takes what was read.
+    /// Takes ownership of a slice for the response.
     void hold(LogSlice read) {
         slice = read;
     }
 
-    /// Notes what came, without keeping it.
+    /// Records a slice's size and end offset, and releases it.
     void observe(LogSlice read) {
         observedBytes += read.sizeBytes();
         observedEndOffset = read.nextOffset();
         read.release();
     }
 
-    /// Whether nothing has come since the client's position.
+    /// Returns whether no records have been observed beyond the fetch offset.
     boolean isFresh() {
         return observedBytes == 0;
     }
 
-    /// Whether something came that is to be read again.
+    /// Returns whether records were observed but not kept, and so must be read again.
     boolean isStale() {
         return slice == null && observedBytes > 0;
     }
 
-    /// Whether the partition gives no more at a time than it has.
+    /// Returns whether the available records reach the partition's size limit.
     boolean isFull() {
         return bytes() >= maxBytes;
     }
@@ -225,7 +232,8 @@ final class CachedPartition {
         return slice == null ? observedBytes : slice.sizeBytes();
     }
 
-    /// Whether the last look found nothing at all, so that only news can change that.
+    /// Returns whether the last fetch found neither records nor an error, so that the partition can
+    /// wait for a change instead of being read again.
     boolean isAtEnd() {
         return isResolved
                 && isFresh()
@@ -233,14 +241,15 @@ final class CachedPartition {
                 && responseData.records().sizeInBytes() == 0;
     }
 
-    /// Gives away what was read.
+    /// Transfers ownership of the held slice to the caller. Returns `null` if there is none.
     @Nullable LogSlice release() {
         var taken = slice;
         slice = null;
         return taken;
     }
 
-    /// Whether the answer says something that the client does not know. After it, it does.
+    /// Records the offsets as sent, and returns whether the entry has anything new for the client:
+    /// records, an error, a preferred read replica or changed offsets.
     boolean recordSentState() {
         boolean hasChanged =
                 responseData.errorCode() != Errors.NONE.code()
@@ -248,7 +257,7 @@ final class CachedPartition {
                         || responseData.records().sizeInBytes() > 0
                         || responseData.highWatermark() != lastSentHighWatermark
                         || responseData.logStartOffset() != lastSentLogStartOffset;
-        // After an error the client is told of everything again.
+        // After an error, the offsets must be sent again.
         boolean isOk = responseData.errorCode() == Errors.NONE.code();
         lastSentHighWatermark = isOk ? responseData.highWatermark() : -1;
         lastSentLogStartOffset = isOk ? responseData.logStartOffset() : -1;

@@ -23,7 +23,8 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 
-/// Who writes into partitions that this node leads.
+/// Handles `DescribeProducers` (KIP-664): returns the state of the active idempotent producers of
+/// partitions that this node leads.
 public final class DescribeProducersHandler
         implements KafkaApiHandler<DescribeProducersRequestData> {
 
@@ -77,7 +78,7 @@ public final class DescribeProducersHandler
                                     producers.forEach(
                                             each -> result.activeProducers().add(state(each)));
                                 } else {
-                                    // Clients ask again.
+                                    // Clients retry after this error.
                                     result.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());
                                 }
                                 return null;

@@ -5,15 +5,16 @@ import dev.weir.replica.FetchOutcome;
 
 import org.apache.kafka.common.protocol.Errors;
 
-/// What a fetch may answer. Any other code ends the program of a Java consumer.
+/// Maps fetch outcomes and errors to the error codes that are allowed in a `Fetch` response. Any
+/// other code is fatal for the Java consumer.
 final class FetchErrorMapper {
 
-    /// The first version that knows of failed storage.
+    /// The first version that supports `KAFKA_STORAGE_ERROR`.
     private static final int STORAGE_VERSION = 6;
 
     private FetchErrorMapper() {}
 
-    /// The code for a partition that gave no records.
+    /// Returns the error code for a partition that returned no records.
     static Errors of(FetchOutcome outcome, int version) {
         return switch (outcome) {
             case FetchOutcome.OffsetOutOfRange _ -> Errors.OFFSET_OUT_OF_RANGE;
@@ -24,12 +25,13 @@ final class FetchErrorMapper {
                             ? Errors.KAFKA_STORAGE_ERROR
                             : Errors.NOT_LEADER_OR_FOLLOWER;
             case FetchOutcome.Failed _ -> Errors.UNKNOWN_SERVER_ERROR;
-            // No code says that a node is busy: the client comes again, a little later.
+            // There is no code for overload. The client gets an empty result and fetches again
+            // shortly.
             case FetchOutcome.Overloaded _, FetchOutcome.Data _ -> Errors.NONE;
         };
     }
 
-    /// The same code if clients know it here, or one that makes them do the same.
+    /// Returns `error` if it is valid in a `Fetch` response, otherwise the closest code that is.
     static Errors normalize(Errors error) {
         return switch (error) {
             case OFFSET_OUT_OF_RANGE,

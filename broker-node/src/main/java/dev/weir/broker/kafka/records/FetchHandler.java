@@ -12,13 +12,14 @@ import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
-/// Reads committed batches, as they are stored.
+/// Handles `Fetch`: returns committed record batches exactly as they are stored. Supports
+/// incremental fetch sessions (KIP-227).
 public final class FetchHandler implements KafkaApiHandler<FetchRequestData> {
 
-    /// As many as Kafka's own brokers keep.
+    /// The maximum number of cached sessions, the same as Kafka's default.
     private static final int MAX_SESSIONS = 1_000;
 
-    /// The estimated heap for one partition of a session.
+    /// The estimated heap usage of one partition in a session.
     private static final int PARTITION_BYTES = 400;
 
     /// The first version that names topics by id.
@@ -26,7 +27,9 @@ public final class FetchHandler implements KafkaApiHandler<FetchRequestData> {
 
     private final FetchSessionCache sessions;
 
-    /// @param memoryBytes the heap that cached fetch sessions may take
+    /// Creates the handler.
+    ///
+    /// @param memoryBytes the heap limit for cached fetch sessions
     public FetchHandler(
             PartitionRouter router,
             LeaderHintResolver leaders,
@@ -56,7 +59,7 @@ public final class FetchHandler implements KafkaApiHandler<FetchRequestData> {
         if (request.sessionId() != 0) {
             sessions.close(request.sessionId());
         }
-        // Without partitions it only ends a session.
+        // A request without partitions only closes a session.
         boolean isCached = epoch == FetchSessionCache.INITIAL_EPOCH && !request.topics().isEmpty();
         var slot = isCached ? sessions.open(isById(call), partitionCount(request)) : null;
         if (slot == null) {
@@ -69,7 +72,8 @@ public final class FetchHandler implements KafkaApiHandler<FetchRequestData> {
     private void handleIncremental(FetchRequestData request, KafkaCall call) {
         var slot = sessions.find(request.sessionId());
         if (slot == null || !sessions.resize(slot, partitionCount(request))) {
-            // It had to make room, or was another node's: the client begins again.
+            // The session was evicted or belongs to another node. The client starts over with a
+            // full fetch.
             reject(call, Errors.FETCH_SESSION_ID_NOT_FOUND);
         } else if (slot.isById() != isById(call)) {
             reject(call, Errors.FETCH_SESSION_TOPIC_ID_ERROR);

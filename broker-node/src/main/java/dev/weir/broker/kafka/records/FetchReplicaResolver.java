@@ -21,17 +21,20 @@ import org.apache.kafka.common.protocol.Errors;
 import java.util.List;
 import java.util.OptionalInt;
 
-/// Finds who is to be read.
+/// Finds the local replica that serves a partition of a `Fetch` request, after checking
+/// authorization and the leader epoch. It may instead redirect the client to a preferred read
+/// replica (KIP-392).
 ///
-/// **Threading:** any thread.
+/// Thread-safe.
 record FetchReplicaResolver(PartitionRouter router, LeaderHintResolver leaders) {
 
     /// The first version that names the leader in an error response.
     private static final int LEADER_HINT_VERSION = 16;
 
-    /// Finds the replica of a partition.
+    /// Resolves the replica of a partition and stores it in `cached`.
     ///
-    /// @return `false` if nothing is to be read: why, or where, is said in the partition's place
+    /// @return `false` if the partition must not be read; its response entry then holds the error
+    ///   or the redirect
     boolean resolve(CachedPartition cached, InFlightFetch fetch) {
         var call = fetch.call();
         var rack = fetch.request().rackId();
@@ -70,9 +73,8 @@ record FetchReplicaResolver(PartitionRouter router, LeaderHintResolver leaders) 
     }
 
     /// Names a preferred read replica in the response if one in the client's rack has the offset.
-    /// In-sync replicas have everything between the log start offset and the high watermark. Any
-    /// other offset is for the leader to answer, because only the leader reports it as out of
-    /// range.
+    /// In-sync replicas have everything between the log start offset and the high watermark. The
+    /// leader handles any other offset, because only the leader reports it as out of range.
     private boolean redirect(CachedPartition cached, Partition replica, InFlightFetch fetch) {
         var redirects = fetch.redirects();
         if (redirects == null || !replica.isLeader() || leaders.node().isGateway()) {

@@ -19,23 +19,26 @@ import java.util.List;
 import java.util.Map;
 import java.util.SequencedCollection;
 
-/// The partitions that a client reads, with its positions. A session that is kept (KIP-227) is told
-/// only what changes, and tells only what is new: a partition without news waits at its replica and
-/// costs a fetch nothing.
+/// Serves the `Fetch` requests of one fetch session (KIP-227), tracking the client's partitions and
+/// fetch offsets. A sessionless fetch uses a temporary instance.
 ///
-/// A fetch is answered once there is as much as the client wants, or a partition has all that it
-/// may give, or something is to be said, or the client's time is up.
+/// In a cached session, requests and responses carry only changes. An idle partition waits for data
+/// at its replica and adds no cost to a fetch.
 ///
-/// **Threading:** all state is touched in [SerialExecutor] only; whoever brings an event runs it.
+/// A fetch completes when `min_bytes` are available, a partition reaches its size limit, an error
+/// or redirect must be reported, or `max_wait_ms` elapses.
+///
+/// Thread-safe: all state is accessed through a [SerialExecutor], which runs on the threads that
+/// submit events.
 final class FetchSession {
 
-    /// How long a client is to leave a busy node alone.
+    /// The throttle time sent to the client when the node is overloaded.
     private static final int THROTTLE_MS = 100;
 
     /// The longest wait for memory before an empty response; below the request timeout of clients.
     private static final long MEMORY_WAIT_MS = 15_000;
 
-    /// What all sessions of a node have.
+    /// The dependencies shared by all sessions of a node.
     record Context(FetchReplicaResolver sources, StreamTimer timers, RequestMeters meters) {}
 
     private final Context context;
@@ -43,15 +46,17 @@ final class FetchSession {
     private final SerialExecutor serialExecutor = new SerialExecutor(Runnable::run);
     private final Map<CachedPartition.Key, CachedPartition> partitions = new LinkedHashMap<>();
 
-    /// To be looked at by the next fetch, in this order: those that have given records come last.
-    /// The others wait for news, or are being looked at.
+    /// The partitions that the next fetch reads, in order. Those that just returned records go
+    /// last, for fairness. All other partitions are waiting for data or being read.
     private final LinkedHashSet<CachedPartition> ready = new LinkedHashSet<>();
 
     private boolean isCached;
     private volatile int partitionCount;
     private @Nullable InFlightFetch current;
 
-    /// @param isCached whether it outlives its first fetch
+    /// Creates an empty session.
+    ///
+    /// @param isCached whether the session outlives its first fetch
     /// @param onEmpty run when a fetch leaves the session without partitions
     FetchSession(Context context, boolean isCached, Runnable onEmpty) {
         this.onEmpty = onEmpty;
@@ -59,12 +64,12 @@ final class FetchSession {
         this.isCached = isCached;
     }
 
-    /// Answers a fetch, after it has taken what that changes.
+    /// Applies a request's changes to the session and then serves the fetch.
     void handle(InFlightFetch next) {
         serialExecutor.run(
                 () -> {
                     if (current != null) {
-                        // Its client has gone elsewhere.
+                        // The client has abandoned the previous fetch.
                         respond(current);
                     }
                     current = next;
@@ -83,12 +88,12 @@ final class FetchSession {
         next.call().onStopping(() -> serialExecutor.run(() -> respond(next)));
     }
 
-    /// The number of partitions after the last fetch began. Thread-safe.
+    /// Returns the number of partitions as of the start of the last fetch. Thread-safe.
     int partitionCount() {
         return partitionCount;
     }
 
-    /// Forgets all of it, after a fetch that is under way.
+    /// Discards the session's state once any in-flight fetch has completed.
     void close() {
         serialExecutor.run(
                 () -> {
@@ -129,7 +134,8 @@ final class FetchSession {
         ready.clear();
     }
 
-    /// Reads one partition after the other, so that each gets what those before it left.
+    /// Reads the partitions one at a time, so that each is limited to the bytes that the earlier
+    /// ones left.
     private void readNext(InFlightFetch inFlight, SequencedCollection<CachedPartition> queue) {
         int remainingBytes = inFlight.remainingBytes();
         while (!queue.isEmpty() && remainingBytes > 0) {
@@ -160,8 +166,8 @@ final class FetchSession {
         }
     }
 
-    /// A full response lists every partition. Those for which no bytes are left still report their
-    /// offsets or their error, and are read first by the next fetch.
+    /// Fills in the partitions for which no bytes are left, because a full response lists every
+    /// partition. They report their offsets or their error, and the next fetch reads them first.
     private void describeUnread(
             InFlightFetch inFlight, SequencedCollection<CachedPartition> unread) {
         for (var cached : unread) {
@@ -196,8 +202,8 @@ final class FetchSession {
         readNext(inFlight, queue);
     }
 
-    /// Discards a slice for which there is no memory. A fetch that has other records is answered;
-    /// one that has none reads again when memory is free.
+    /// Discards a slice for which there is no memory. If the fetch already holds records, it
+    /// completes now; otherwise it reads again when memory is available.
     private void awaitMemory(
             InFlightFetch inFlight, SequencedCollection<CachedPartition> queue, LogSlice slice) {
         int memoryBytes = slice.memoryBytes();
@@ -229,7 +235,7 @@ final class FetchSession {
         List.copyOf(inFlight.touched()).forEach(this::await);
     }
 
-    /// It waits at its replica, whether or not a fetch does.
+    /// Makes a partition wait for data at its replica. The wait continues between fetches.
     private void await(CachedPartition cached) {
         int fetchId = cached.nextFetchId();
         cached.await(
@@ -266,7 +272,7 @@ final class FetchSession {
         }
     }
 
-    /// Reads what was only looked at, and answers.
+    /// Reads the records that were observed but not kept, and then responds.
     private void readAgain(InFlightFetch inFlight) {
         if (!inFlight.equals(current) || inFlight.stage() != Stage.WAITING) {
             return;
@@ -314,7 +320,7 @@ final class FetchSession {
                 if (cached.isAtEnd()) {
                     await(cached);
                 } else {
-                    // Behind those that have given nothing yet.
+                    // Queue it behind the partitions that have not been served yet.
                     ready.add(cached);
                 }
             }

@@ -9,18 +9,18 @@ import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongSupplier;
 
-/// The sessions that a node keeps for its readers. There is room for so many; who finds none says
-/// each time all that it reads.
+/// A node's cache of incremental fetch sessions (KIP-227), limited by the number of sessions and
+/// their total number of partitions. A client that gets no session sends full fetch requests.
 ///
-/// **Threading:** any thread.
+/// Thread-safe.
 final class FetchSessionCache {
 
-    /// The epoch that asks for a session, and the one that wants none.
+    /// The session epoch that requests a new session. [#FINAL_EPOCH] requests a sessionless fetch.
     static final int INITIAL_EPOCH = 0;
 
     static final int FINAL_EPOCH = -1;
 
-    /// How long a session must have been idle to give its place away.
+    /// The idle time after which a session can be evicted.
     private static final long EVICTION_IDLE_MS = 2 * 60_000L;
 
     private final FetchSession.Context context;
@@ -30,7 +30,7 @@ final class FetchSessionCache {
     private final Map<Integer, Entry> entries = new HashMap<>(); // guarded by this
     private long partitions; // guarded by this
 
-    /// A session with its number.
+    /// A cached session with its id and next expected epoch.
     static final class Entry {
 
         private final int id;
@@ -55,15 +55,16 @@ final class FetchSessionCache {
             return session;
         }
 
-        /// Whether its topics are named by id.
+        /// Returns whether the session identifies topics by id.
         boolean isById() {
             return isById;
         }
     }
 
-    /// @param maxSessions most sessions at a time
-    /// @param maxPartitions most partitions in all sessions together
-    /// @param clock monotonic milliseconds
+    /// Creates an empty cache.
+    ///
+    /// @param maxPartitions the maximum number of partitions across all sessions
+    /// @param clock a monotonic clock in milliseconds
     FetchSessionCache(
             FetchSession.Context context, int maxSessions, int maxPartitions, LongSupplier clock) {
         this.maxPartitions = maxPartitions;
@@ -72,15 +73,15 @@ final class FetchSessionCache {
         this.maxSessions = maxSessions;
     }
 
-    /// A session for one fetch.
+    /// Returns a temporary session for a single fetch.
     FetchSession sessionless() {
         return new FetchSession(context, false, () -> {});
     }
 
-    /// A new session that is kept.
+    /// Creates a cached session.
     ///
     /// @param partitionCount the number of partitions in the first fetch
-    /// @return `null` if there is no room
+    /// @return `null` if the cache is full
     synchronized @Nullable Entry open(boolean isById, int partitionCount) {
         evict();
         if (entries.size() >= maxSessions || partitions + partitionCount > maxPartitions) {
@@ -98,8 +99,9 @@ final class FetchSessionCache {
         return entry;
     }
 
-    /// The one that has been idle for longest goes, whether or not there is room: its client may be
-    /// gone, and it waits at replicas, of which each has so many places.
+    /// Evicts the least recently used session if it has been idle long enough, even if the cache is
+    /// not full. Its client may be gone, and its pending reads occupy the limited waiter slots of
+    /// replicas.
     private void evict() {
         var oldest =
                 entries.values().stream()
@@ -112,9 +114,9 @@ final class FetchSessionCache {
         return entries.get(id);
     }
 
-    /// Takes the next fetch of a session.
+    /// Validates the epoch of a request and advances the session to the next epoch.
     ///
-    /// @return `false` if another one is due
+    /// @return `false` if `epoch` is not the expected one
     synchronized boolean advance(Entry entry, int epoch) {
         if (epoch != entry.nextEpoch) {
             return false;
@@ -146,7 +148,7 @@ final class FetchSessionCache {
         entry.partitions = count;
     }
 
-    /// Forgets a session, if there is one.
+    /// Closes and removes a session, if it exists.
     synchronized void close(int id) {
         var entry = entries.remove(id);
         if (entry != null) {

@@ -3,6 +3,7 @@ package dev.weir.broker.kafka.records;
 
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.limits.FetchMemory;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogSlice;
 
 import org.apache.kafka.common.message.FetchRequestData;
@@ -13,19 +14,22 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.concurrent.Future;
 
-/// One fetch on its way, and what it has found so far.
+/// The state of one `Fetch` request in progress: its size limits, its memory lease, and the
+/// response built so far.
 ///
-/// **Threading:** the turns of its [FetchSession].
+/// Not thread-safe: confined to the serial executor of its [FetchSession].
 final class InFlightFetch {
 
-    /// Most bytes of one answer, whatever the client would take: they are in memory until it has
-    /// read them.
+    /// The maximum response size, regardless of the client's limit. A response stays in memory
+    /// until the client has read it.
     private static final int MAX_RESPONSE_BYTES = 16 << 20;
 
-    /// How far it is.
+    /// The processing stage of the fetch.
     enum Stage {
         READING,
         WAITING,
@@ -51,10 +55,10 @@ final class InFlightFetch {
     private Stage stage = Stage.READING;
     private @Nullable Future<?> timer;
 
-    /// Must be called on the connection's event loop.
+    /// Creates the state for a request. Must be called on the connection's event loop.
     ///
-    /// @param isFull whether the answer lists partitions without news too
-    /// @param sessionId told to the client; 0: none
+    /// @param isFull whether the response also lists unchanged partitions
+    /// @param sessionId the session id for the response, or 0 for none
     InFlightFetch(FetchRequestData request, KafkaCall call, boolean isFull, int sessionId) {
         this.request = request;
         this.call = call;
@@ -74,7 +78,7 @@ final class InFlightFetch {
                                 ReadReplicaRedirectTracker.class, ReadReplicaRedirectTracker::new);
     }
 
-    /// The connection's earlier redirects, or `null` if the client did not send a rack.
+    /// Returns the connection's earlier redirects, or `null` if the client did not send a rack.
     @Nullable ReadReplicaRedirectTracker redirects() {
         return redirects;
     }
@@ -107,12 +111,12 @@ final class InFlightFetch {
         }
     }
 
-    /// Ends the wait; withdrawn with the stage.
+    /// Sets the timeout of the current stage. The next [#transitionTo] cancels it.
     void setTimer(Future<?> future) {
         timer = future;
     }
 
-    /// A partition that this fetch has to do with.
+    /// Adds a partition to this fetch and starts its response entry, unless it was already added.
     void touch(CachedPartition partition) {
         if (touched.add(partition)) {
             partition.startResponse(request.isolationLevel());
@@ -123,7 +127,7 @@ final class InFlightFetch {
         return touched;
     }
 
-    /// Something is to be said that no client should wait for.
+    /// Makes the fetch complete without waiting for `min_bytes`, for example to report an error.
     void requireResponse() {
         mustRespond = true;
     }
@@ -132,19 +136,20 @@ final class InFlightFetch {
         return minBytes;
     }
 
-    /// Bytes that may still be read for it.
+    /// Returns the number of bytes that may still be read for the response.
     int remainingBytes() {
         return isMemoryFull() ? 0 : (int) Math.max(0, maxBytes - heldBytes);
     }
 
-    /// Many small slices can take much more memory than their batches have bytes.
+    /// Returns whether the memory limit of one response is reached. Many small slices can use much
+    /// more memory than the size of their batches.
     private boolean isMemoryFull() {
         return memory.heldBytes() >= call.fetchMemory().maxResponseBytes();
     }
 
-    /// Gives a slice to its partition for the response, if there is memory for it.
+    /// Reserves memory for a slice and transfers it to its partition for the response.
     ///
-    /// @return `false` if the caller still owns the slice
+    /// @return `false` if there is no memory; the caller then still owns the slice
     boolean tryHold(CachedPartition partition, LogSlice slice) {
         if (!memory.tryAdd(slice.memoryBytes())) {
             return false;
@@ -170,13 +175,13 @@ final class InFlightFetch {
         memory.release();
     }
 
-    /// Waits until the next [#tryHold] will succeed.
+    /// Runs `onReserved` once `bytes` are reserved, so that the next [#tryHold] succeeds.
     void awaitMemory(long bytes, Runnable onReserved) {
         memory.await(bytes, onReserved);
     }
 
-    /// Whether it is to be answered now. A partition that has all that it may give is a reason too:
-    /// no waiting would bring more.
+    /// Returns whether the fetch should complete now. This includes a partition reaching its size
+    /// limit, because waiting cannot add to it.
     boolean isSatisfied() {
         long bytes = 0;
         for (var partition : touched) {
@@ -188,12 +193,12 @@ final class InFlightFetch {
         return mustRespond || bytes >= minBytes || isMemoryFull();
     }
 
-    /// Size of the records in the answer, once it is sent.
+    /// Returns the size of the records in the response. Valid after [#respond].
     long sentBytes() {
         return sentBytes;
     }
 
-    /// Answers with what there is.
+    /// Sends the response with the records held so far.
     void respond() {
         var sent = new ArrayList<LogSlice>();
         FetchableTopicResponse topic = null;
@@ -203,7 +208,7 @@ final class InFlightFetch {
                 sent.add(slice);
                 sentBytes += attachRecords(partition, slice);
             }
-            // In this order: what is told is noted.
+            // recordSentState() must come first, because it has to run for full fetches too.
             if (partition.recordSentState() || isFull) {
                 var name = partition.key();
                 if (topic == null
@@ -232,5 +237,36 @@ final class InFlightFetch {
         }
         partition.responseData().setRecords(MemoryRecords.readableRecords(slice.buffer()));
         return slice.sizeBytes();
+    }
+
+    /// Tracks the offsets at which one client connection was redirected to preferred read replicas
+    /// (KIP-392).
+    ///
+    /// A consumer that returns to the leader with the same offset could not read from the replica:
+    /// the replica may be unreachable, catching up or corrupt. The leader then serves that fetch
+    /// itself, so the consumer makes progress instead of alternating between the two nodes.
+    ///
+    /// Thread-safe. Holds at most [#MAX_PARTITIONS] entries.
+    static final class ReadReplicaRedirectTracker implements AutoCloseable {
+
+        private static final int MAX_PARTITIONS = 10_000;
+
+        private final Map<TopicIdPartition, Long> offsets = new HashMap<>();
+
+        /// Records a redirect.
+        ///
+        /// @return `false` if the previous redirect for this partition was at the same offset
+        synchronized boolean tryRedirect(TopicIdPartition partition, long offset) {
+            if (offsets.size() >= MAX_PARTITIONS && !offsets.containsKey(partition)) {
+                offsets.clear();
+            }
+            var previous = offsets.put(partition, offset);
+            return previous == null || previous != offset;
+        }
+
+        @Override
+        public synchronized void close() {
+            offsets.clear();
+        }
     }
 }

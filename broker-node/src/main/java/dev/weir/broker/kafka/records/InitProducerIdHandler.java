@@ -10,7 +10,8 @@ import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
-/// Gives producers the id that their sequences go with.
+/// Handles `InitProducerId`: allocates a producer id for an idempotent producer. Transactional ids
+/// are rejected.
 public final class InitProducerIdHandler implements KafkaApiHandler<InitProducerIdRequestData> {
 
     private final ProducerIdAllocator ids;
@@ -27,8 +28,8 @@ public final class InitProducerIdHandler implements KafkaApiHandler<InitProducer
             return;
         }
         if (request.transactionalId() != null) {
-            // No error of this request says that there are no transactions; this one ends the
-            // producer at once.
+            // This API has no error for unsupported transactions. This one is fatal, so the
+            // producer fails immediately.
             call.respond(errorResponse(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED));
             return;
         }
@@ -43,8 +44,10 @@ public final class InitProducerIdHandler implements KafkaApiHandler<InitProducer
                     new InitProducerIdResponseData()
                             .setProducerId(producerId)
                             .setProducerEpoch((short) epoch);
-            case Result.Fenced _ -> throw new IllegalStateException("a new producer id is fenced");
-            // Clients ask again.
+            case Result.Fenced _ ->
+                    throw new IllegalStateException(
+                            "a newly allocated producer id cannot be fenced");
+            // Clients retry after this error.
             case Result.Failed _, Result.Busy _ ->
                     errorResponse(Errors.COORDINATOR_LOAD_IN_PROGRESS);
         };

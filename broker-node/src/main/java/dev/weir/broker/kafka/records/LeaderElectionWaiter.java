@@ -19,26 +19,28 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 
-/// Lets a question about leaders wait while one of them is being replaced.
+/// Delays a `Metadata` response for up to one second while a requested partition is electing a new
+/// leader.
 ///
-/// A client whose leader dies asks for the next one within a millisecond, and an election takes
-/// longer. Told of the old leader again, it pauses before it asks again, and each time for twice as
-/// long: several times what the election takes.
+/// When a leader fails, its clients request metadata within a millisecond, before the election has
+/// finished. If they are given the old leader again, they back off exponentially and wait several
+/// times as long as the election takes.
 ///
-/// @param node the cluster as the client sees it
-/// @param isLost whether this node has just lost its connection to another one
-/// @param timers for the next look
+/// @param node the cluster as presented to Kafka clients
+/// @param isLost tests whether this node has just lost its connection to the given node
+/// @param timers schedules the next check
 public record LeaderElectionWaiter(KafkaClusterView node, IntPredicate isLost, StreamTimer timers) {
 
     private static final long MAX_WAIT_MS = 1_000;
     private static final long POLL_INTERVAL_MS = 10;
 
-    /// A question about more partitions is answered at once: looking at them every few milliseconds
-    /// would hold up the event loop.
+    /// A request for more partitions is not delayed, because checking them every few milliseconds
+    /// would stall the event loop.
     private static final int MAX_PARTITIONS = 1_000;
 
-    /// Goes on, on the connection's event loop, when every partition that was asked for has a
-    /// leader that may be alive, when none can take over, or after a second.
+    /// Runs `callback` when each requested partition has a leader that may be alive or has no
+    /// replica that could take over, or after one second. After a wait, the callback runs on the
+    /// connection's event loop.
     void awaitLeaders(MetadataRequestData request, KafkaCall call, Runnable callback) {
         var topics = request.topics();
         if (node.isGateway() || topics == null || countPartitions(topics) > MAX_PARTITIONS) {
@@ -48,7 +50,8 @@ public record LeaderElectionWaiter(KafkaClusterView node, IntPredicate isLost, S
         poll(request, call, StreamTimer.nowMs() + MAX_WAIT_MS, callback);
     }
 
-    /// A topic that is not there counts as one, for it is looked for too.
+    /// Counts the requested partitions. An unknown topic counts as one, because it is also looked
+    /// up.
     private long countPartitions(List<MetadataRequestTopic> topics) {
         var image = node.image();
         return topics.stream()

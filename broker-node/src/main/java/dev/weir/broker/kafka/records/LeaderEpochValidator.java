@@ -5,17 +5,19 @@ import dev.weir.replica.Partition;
 
 import org.apache.kafka.common.protocol.Errors;
 
-/// Compares the leader epoch that a request names with the replica's. Kafka's clients want to hear
-/// whether it is they that are behind, or the node.
+/// Compares the leader epoch in a request with the replica's (KIP-320). The error code shows which
+/// side is stale: `FENCED_LEADER_EPOCH` for the client, `UNKNOWN_LEADER_EPOCH` for the node.
 final class LeaderEpochValidator {
 
     private static final int NO_EPOCH = -1;
 
     private LeaderEpochValidator() {}
 
-    /// @param epoch the leader epoch that the client knows, or -1 if it sent none
-    /// @param allowsFollower whether a replica that follows may answer
-    /// @return `NONE` if this replica may answer
+    /// Checks the leader epoch and the replica's role.
+    ///
+    /// @param epoch the leader epoch that the client sent, or -1 if it sent none
+    /// @param allowsFollower whether a follower may serve the request
+    /// @return `NONE` if this replica may serve the request
     static Errors check(Partition replica, int epoch, boolean allowsFollower) {
         var status = replica.status();
         if (epoch != NO_EPOCH && epoch < status.leaderEpoch()) {

@@ -20,7 +20,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Where partitions begin and end, and where they were at a time.
+/// Handles `ListOffsets`: returns the earliest or latest offset of each partition, or the offset
+/// for a timestamp.
 public final class ListOffsetsHandler implements KafkaApiHandler<ListOffsetsRequestData> {
 
     private static final int LATEST = -1;
@@ -28,11 +29,11 @@ public final class ListOffsetsHandler implements KafkaApiHandler<ListOffsetsRequ
     private static final int MAX_TIMESTAMP = -3;
     private static final int EARLIEST_LOCAL = -4;
 
-    /// The first version that is told of epochs.
+    /// The first version whose response includes the leader epoch.
     private static final int EPOCH_VERSION = 4;
 
-    /// The first version for the largest timestamp (KIP-734) and for the bounds of the storage
-    /// tiers (KIP-405, KIP-1005, KIP-1023).
+    /// The first version that supports each special timestamp: the largest timestamp (KIP-734) and
+    /// the bounds of the storage tiers (KIP-405, KIP-1005, KIP-1023).
     private static final Map<Long, Integer> FIRST_VERSIONS =
             Map.of(-3L, 7, -4L, 8, -5L, 9, -6L, 11);
 
@@ -81,7 +82,7 @@ public final class ListOffsetsHandler implements KafkaApiHandler<ListOffsetsRequ
         return topics;
     }
 
-    /// A negative timestamp selects a special offset, and each was introduced with a version.
+    /// Checks that `version` supports the special offset that a negative timestamp selects.
     private static Errors checkVersion(long timestamp, short version) {
         boolean isSupported =
                 timestamp >= EARLIEST
@@ -89,7 +90,8 @@ public final class ListOffsetsHandler implements KafkaApiHandler<ListOffsetsRequ
         return isSupported ? Errors.NONE : Errors.UNSUPPORTED_VERSION;
     }
 
-    /// @return filled once there is an answer
+    /// Starts the lookup for one partition and returns its result entry, which is filled in
+    /// asynchronously.
     private static ListOffsetsPartitionResponse lookUp(
             String topic,
             ListOffsetsPartition requested,
@@ -111,7 +113,8 @@ public final class ListOffsetsHandler implements KafkaApiHandler<ListOffsetsRequ
         return result;
     }
 
-    /// What is asked for; empty for the bounds of tiers, which there are none of.
+    /// Returns the query for a timestamp, or empty for tiered storage offsets, which Weir does not
+    /// have.
     private static Optional<OffsetQuery> query(long timestamp) {
         if (timestamp >= 0) {
             return Optional.of(new OffsetQuery.ForTimestamp(timestamp));
@@ -136,7 +139,7 @@ public final class ListOffsetsHandler implements KafkaApiHandler<ListOffsetsRequ
                 query instanceof OffsetQuery.ForTimestamp
                         || query instanceof OffsetQuery.MaxTimestamp;
         if (isByTime && found.timestampMs().isEmpty()) {
-            // No such record: clients expect no offset at all, not the end.
+            // No record matches. Clients expect offset -1, not the end offset.
             return;
         }
         result.setOffset(found.offset())

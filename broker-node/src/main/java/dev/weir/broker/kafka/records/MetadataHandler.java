@@ -25,10 +25,11 @@ import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePart
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
 
-/// Who serves which partition.
+/// Handles `Metadata`: returns the brokers, and the leader, replicas and ISR of each partition of
+/// the requested topics.
 public final class MetadataHandler implements KafkaApiHandler<MetadataRequestData> {
 
-    /// The first version whose answers may leave out the name of a topic that is not known.
+    /// The first version in which a response may omit the name of an unknown topic.
     private static final int NO_NAME_VERSION = 12;
 
     private final KafkaClusterView node;
@@ -36,8 +37,10 @@ public final class MetadataHandler implements KafkaApiHandler<MetadataRequestDat
     private final AutoTopicCreator topicCreator;
     private final LeaderElectionWaiter electionWaiter;
 
-    /// @param topicCreator makes topics that are asked for
-    /// @param electionWaiter lets questions wait for new ones
+    /// Creates the handler.
+    ///
+    /// @param topicCreator creates requested topics that do not exist
+    /// @param electionWaiter delays responses during leader elections
     public MetadataHandler(
             KafkaClusterView node,
             AccessControl access,
@@ -70,7 +73,8 @@ public final class MetadataHandler implements KafkaApiHandler<MetadataRequestDat
         }
     }
 
-    /// Versions 10 and 11 have a field for topic ids, but Kafka accepts ids only from version 12.
+    /// Rejects a request that names topics by id. Versions 10 and 11 have the field, but Kafka
+    /// accepts ids only from version 12.
     private static MetadataResponseData rejectIds(MetadataRequestData request) {
         var response = new MetadataResponseData();
         for (var topic : request.topics()) {
@@ -93,7 +97,7 @@ public final class MetadataHandler implements KafkaApiHandler<MetadataRequestDat
         var response =
                 new MetadataResponseData()
                         .setClusterId(node.clusterId())
-                        // Any live node takes what is the controller's, and passes it on.
+                        // Any live node accepts controller requests and forwards them.
                         .setControllerId(node.advertisedId(node.nodeId()));
         for (var broker : node.brokers()) {
             response.brokers()
@@ -112,7 +116,7 @@ public final class MetadataHandler implements KafkaApiHandler<MetadataRequestDat
                     .takeWhile(call::tryReserve)
                     .forEach(response.topics()::add);
         } else {
-            // Each once: a name of three letters may stand for thousands of partitions.
+            // Remove duplicates, because each short name can expand to thousands of partitions.
             requested.stream()
                     .distinct()
                     .map(topic -> topic(image, topic, call))

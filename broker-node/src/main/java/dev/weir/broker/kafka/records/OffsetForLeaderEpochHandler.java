@@ -12,8 +12,8 @@ import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.EpochEndOffset;
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.OffsetForLeaderTopicResult;
 
-/// Where an epoch ends: consumers ask after each change of the leader, to learn whether they have
-/// read what is not in the log any more.
+/// Handles `OffsetForLeaderEpoch`: returns the end offset of a leader epoch. Consumers send it
+/// after a leader change to detect log truncation (KIP-320).
 public final class OffsetForLeaderEpochHandler
         implements KafkaApiHandler<OffsetForLeaderEpochRequestData> {
 

@@ -17,36 +17,38 @@ import org.apache.kafka.common.protocol.Errors;
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// The questions of one request, each to one partition's leader. The request is answered with the
-/// last of them.
+/// Runs the per-partition offset lookups of one `ListOffsets` or `OffsetForLeaderEpoch` request and
+/// sends the response when the last one completes.
 ///
-/// **Threading:** questions are asked by one thread and answered by any.
+/// Lookups must be started from one thread. They may complete on any thread.
 final class OffsetLookupBatch {
 
     private final PartitionRouter router;
     private final KafkaCall call;
     private final ApiMessage response;
 
-    /// Questions without an answer, and one for who asks them.
+    /// The number of outstanding lookups, plus one until all have been started.
     private final AtomicInteger remaining = new AtomicInteger(1);
 
-    /// Where one answer goes.
+    /// Receives the result of one lookup.
     interface Callback {
 
-        /// @param error `NONE` with what was found; anything else comes without it
+        /// Called once per lookup. `outcome` contains an offset only if `error` is `NONE`.
         void onResult(Errors error, ListOffsetsOutcome outcome);
     }
 
-    /// @param response sent when all is answered
+    /// Creates an empty batch.
+    ///
+    /// @param response filled in by the callbacks and sent when all lookups have completed
     OffsetLookupBatch(PartitionRouter router, KafkaCall call, ApiMessage response) {
         this.router = router;
         this.call = call;
         this.response = response;
     }
 
-    /// Asks the replica here.
+    /// Starts a lookup on the local replica, which must be the leader.
     ///
-    /// @param epoch the leader epoch that the client knows, or -1 if it sent none
+    /// @param epoch the leader epoch that the client sent, or -1 if it sent none
     void lookUp(String name, int index, int epoch, OffsetQuery query, Callback callback) {
         remaining.incrementAndGet();
         try {
@@ -83,7 +85,7 @@ final class OffsetLookupBatch {
         };
     }
 
-    /// One more is answered, or all are asked.
+    /// Counts one lookup as complete. The caller must also call it once after starting all lookups.
     void countDown() {
         if (remaining.decrementAndGet() == 0) {
             call.respond(response);

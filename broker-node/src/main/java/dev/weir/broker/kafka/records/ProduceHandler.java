@@ -44,7 +44,8 @@ import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Stores batches, one a partition, as they are.
+/// Handles `Produce`: appends one record batch per partition, without re-encoding it, and responds
+/// according to `acks`.
 public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData> {
 
     /// The first version that names the leader in an error response.
@@ -91,7 +92,7 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
         meters.produceReceived(sizeBytes);
         pending.remaining.set(batches.size() + 1);
         pending.unreleased.set(batches.size());
-        // Compressed batches are opened before they are stored, which takes long.
+        // Compressed batches are decompressed for validation, which is slow.
         call.runInOrder(
                 isHeavy,
                 () -> {
@@ -151,17 +152,17 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
         };
     }
 
-    /// What is known of all partitions' batches together.
+    /// The response being assembled for one request, shared by all of its batches.
     private static final class PendingResponse {
 
         private final KafkaCall call;
         private final boolean isAcksNone;
         private final ProduceResponseData response = new ProduceResponseData();
 
-        /// Batches without an answer, and one for the request itself.
+        /// The number of batches without a result, plus one until all have been submitted.
         private final AtomicInteger remaining = new AtomicInteger();
 
-        /// Batches whose bytes are still needed.
+        /// The number of batches that still reference the request's bytes.
         private final AtomicInteger unreleased = new AtomicInteger();
 
         private final AtomicInteger recordErrors = new AtomicInteger();
@@ -173,7 +174,7 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
             this.isAcksNone = isAcksNone;
         }
 
-        /// Lists a leader that a refusal names.
+        /// Adds the endpoint of a leader named in a leader hint (KIP-951).
         void addNodeEndpoint(Leader leader) {
             synchronized (response) {
                 if (response.nodeEndpoints().find(leader.nodeId()) == null) {
@@ -195,15 +196,15 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
             if (!isAcksNone) {
                 call.respond(response);
             } else if (isRejected) {
-                // All that a client hears that wants no answers.
-                call.disconnect("records that want no answer were refused");
+                // With acks=0, closing the connection is the only way to signal an error.
+                call.disconnect("a produce request with acks=0 was rejected");
             } else {
                 call.completeWithoutResponse();
             }
         }
     }
 
-    /// One partition's batch.
+    /// One partition's batch in the request, and the listener for its outcome.
     private final class PartitionBatch implements BatchListener {
 
         private final TopicKey key;
@@ -293,7 +294,8 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
             complete(isChecksumError(error) ? Errors.CORRUPT_MESSAGE : KafkaErrors.ofLookup(error));
         }
 
-        /// What a line has damaged is worth sending again, unlike what was wrong from the start.
+        /// Returns whether the CRC check failed. Such a batch may have been corrupted in transit,
+        /// so unlike an invalid batch it is worth retrying.
         private static boolean isChecksumError(ApiError error) {
             return error.reason() == ErrorReason.CORRUPT_BATCH
                     && error.violations().stream()
@@ -304,7 +306,8 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
             if (topic != null
                     && error != Errors.MESSAGE_TOO_LARGE
                     && error != Errors.CORRUPT_MESSAGE) {
-                // With an unknown producer, clients go by it whether its records were deleted.
+                // After UNKNOWN_PRODUCER_ID, clients use the log start offset to check whether
+                // their records were deleted.
                 result.setLogStartOffset(leaders.logStartOffset(topic, result.index()));
                 if (error == Errors.NOT_LEADER_OR_FOLLOWER
                         && pending.call.version() >= LEADER_HINT_VERSION) {

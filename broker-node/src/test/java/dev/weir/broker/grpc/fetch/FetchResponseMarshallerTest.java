@@ -23,6 +23,8 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.Random;
 
+/// Tests that zero-copy fetch responses are valid protobuf messages and retain their batches until
+/// they are sent.
 class FetchResponseMarshallerTest {
 
     private static final FetchResponse RESPONSE =
@@ -78,7 +80,7 @@ class FetchResponseMarshallerTest {
         }
     }
 
-    /// Takes a buffer from the allocator at the first write, as gRPC does.
+    /// Allocates a buffer on the first write, as gRPC does.
     private static final class AllocatingOutputStream extends OutputStream {
 
         private final ByteBufAllocator allocator;

@@ -31,6 +31,8 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
+/// Tests subscriptions, flow control, limits and errors of the gRPC `Fetch` stream on a single
+/// node.
 class FetchStreamTest {
 
     @TempDir private static Path directory;
@@ -82,7 +84,8 @@ class FetchStreamTest {
 
         stream.send(grant(1));
         var only = stream.next();
-        // An answer to something else proves that nothing more was pushed before it.
+        // Responses are ordered, so the response to another request proves that nothing more was
+        // pushed before it.
         stream.send(subscribe(2, TestApiClient.topic("nowhere"), earliest()));
         var rejection = stream.next();
         stream.send(grant(3000));
@@ -197,7 +200,7 @@ class FetchStreamTest {
         var large = subscribe(1, topic, earliest()).toBuilder();
         large.getSubscribeBuilder().setRack("r".repeat(4_000_000));
         var request = large.build();
-        // The limit is a tenth of the heap, and each of these counts as 8 MB.
+        // The limit is a tenth of the heap, and each of these subscriptions is counted as 8 MB.
         long maxStreams = Runtime.getRuntime().maxMemory() / 10 / 8_000_000 + 1;
         var streams = Stream.generate(() -> open()).limit(maxStreams).toList();
 
@@ -239,7 +242,8 @@ class FetchStreamTest {
 
         stream.send(subscribe(1, topic, earliest()));
         stream.send(grant(64L << 20));
-        // Only the two windows of HTTP/2 and one push more can have left the node by now.
+        // At most the two HTTP/2 flow-control windows and one more push can have left the node by
+        // now.
         stream.read(2);
         stream.next();
         stream.next();

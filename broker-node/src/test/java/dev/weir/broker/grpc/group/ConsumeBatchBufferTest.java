@@ -20,7 +20,8 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 
-/// What a `Consume` stream hands out, and what it holds meanwhile.
+/// Tests how [ConsumeBatchBuffer] buffers fetched batches and turns them into the deliveries of a
+/// `Consume` stream.
 class ConsumeBatchBufferTest {
 
     private static final TopicPartition P = new TopicPartition("t", 0);
@@ -106,7 +107,7 @@ class ConsumeBatchBufferTest {
         return new FetchedBatch(P, offset, batch);
     }
 
-    /// Values of which the first hundred bytes are random.
+    /// Builds a batch whose values start with up to 100 random bytes, followed by zeros.
     private static RecordBatch records(Compression compression, int count, int valueBytes) {
         var random = new Random(1);
         var builder = new RecordBatchBuilder(compression, 64 * 1024 * 1024);

@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeSet;
 
+/// Tests the conversion of group summaries and descriptions to and from protobuf messages.
 class GroupDescriptionMessagesTest {
 
     @ParameterizedTest

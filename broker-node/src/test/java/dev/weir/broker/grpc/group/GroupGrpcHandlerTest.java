@@ -46,7 +46,8 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.util.Map;
 
-/// Groups through the wire, members at one node and coordinators at any.
+/// Tests the gRPC group service on three nodes, where a member may be connected to any node and not
+/// only to its coordinator.
 class GroupGrpcHandlerTest {
 
     private static ThreeNodeCluster cluster;
@@ -156,7 +157,7 @@ class GroupGrpcHandlerTest {
             assertThat(explained.getFindings(0).getRecords()).isEqualTo(1);
             assertThat(explained.getGroup().getPartitions(0).getLag()).isEqualTo(1);
             assertThat(explained.getNodeId())
-                    .as("the coordinator judges")
+                    .as("the coordinator produces the findings")
                     .isEqualTo(explained.getGroup().getCoordinator());
             assertThat(ExplainApiTest.codes(explain(node, "nobody").getFindingsList()))
                     .containsExactly(FindingCode.FINDING_CODE_GROUP_UNKNOWN);

@@ -37,6 +37,8 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 
+/// Tests responses, flow control, batch validation and idempotence of the gRPC `Produce` stream on
+/// a single node.
 class ProduceStreamTest {
 
     private static final int CREDIT = 256 * 1024;
@@ -168,7 +170,7 @@ class ProduceStreamTest {
         long sent = 0;
         long returnedCredit = 0;
 
-        // More than the initial credit: it only works if credit comes back.
+        // Send more than the initial credit, which works only if credit is returned.
         while (sent < 4L * CREDIT) {
             var request =
                     request(1, topic, batch("x".repeat(60 * 1024))).toBuilder()
@@ -271,7 +273,8 @@ class ProduceStreamTest {
         return RecordedStream.open(stub::produce);
     }
 
-    /// So many answers, by request id: refusals overtake what waits for the disk.
+    /// Reads `count` responses and returns them by request id. A rejection can overtake responses
+    /// that wait for the disk.
     private static Map<Long, ProduceResponse> responses(
             RecordedStream<ProduceRequest, ProduceResponse> stream, int count) {
         var responses = new HashMap<Long, ProduceResponse>();
@@ -301,7 +304,7 @@ class ProduceStreamTest {
         return resealed(batch);
     }
 
-    /// The record's length varint says that it goes on, and the batch ends.
+    /// Returns a batch that ends in the middle of a record's length varint.
     private static ByteBuffer truncatedVarint() {
         var whole = batch("a");
         var truncated = ByteBuffer.allocate(RecordBatchFormat.HEADER_BYTES + 1);

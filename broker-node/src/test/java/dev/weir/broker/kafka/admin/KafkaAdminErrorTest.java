@@ -15,13 +15,15 @@ import org.junit.jupiter.api.Test;
 
 import java.util.concurrent.CompletionException;
 
+/// Tests how Weir's errors map to Kafka error codes in responses to admin requests.
 class KafkaAdminErrorTest {
 
     @Test
     void deadlineThatPassesInTheControllerQueueIsATimeout() {
         var busy =
                 new CommandRejection(
-                        CommandRejection.Code.BUSY, "the deadline passed in the mailbox");
+                        CommandRejection.Code.BUSY,
+                        "the command timed out in the controller's queue");
         var error = ControllerErrors.of(new CommandOutcome.Rejected(busy, 0));
 
         assertThat(KafkaAdminError.of(new CompletionException(new ApiException(error))).error())

@@ -15,9 +15,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.util.EnumSet;
 import java.util.Set;
 
+/// Tests that fetch errors map only to codes that Kafka's Java consumer can handle.
 class FetchErrorMapperTest {
 
-    /// Of `FetchCollector`: any other code ends the program of a Java consumer.
+    /// The codes that Kafka's `FetchCollector` handles. Any other code is fatal to a Java consumer.
     private static final Set<Errors> HANDLED_BY_CONSUMER =
             EnumSet.of(
                     Errors.NONE,

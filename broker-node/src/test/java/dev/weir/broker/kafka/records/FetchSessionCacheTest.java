@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
+/// Tests the eviction policy and the size limits of [FetchSessionCache], with a manual clock.
 class FetchSessionCacheTest {
 
     private static final long MINUTE_MS = 60_000;
