@@ -10,7 +10,7 @@
 
   <artifactId>integration-tests</artifactId>
 
-  <description>Simulator, clusters of real processes, history checker.</description>
+  <description>The simulator, multi-process cluster tests and the history checker.</description>
 
   <properties>
     <weir.it.groups>${weir.test.groups}</weir.it.groups>
@@ -28,13 +28,13 @@
       <artifactId>client</artifactId>
     </dependency>
     <dependency>
-      <!-- Run as a program of its own: so that it is built before. -->
+      <!-- The example runs as a separate process. This dependency only ensures that it is built first. -->
       <groupId>dev.weir</groupId>
       <artifactId>example-java</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- What one would download: so that it is there. -->
+      <!-- Ensures that the release artifacts are built first. -->
       <groupId>dev.weir</groupId>
       <artifactId>packaging</artifactId>
       <version>${project.version}</version>
@@ -64,7 +64,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- With Connect. -->
+      <!-- Includes Kafka Connect. -->
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-tools</artifactId>
       <scope>test</scope>
@@ -81,7 +81,8 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- The simulator calculates for a minute: it is four times as fast with the compiler that others do without. -->
+          <!-- The simulator is CPU-bound for a minute, and runs four times faster with the optimizing JIT that other
+               tests disable. -->
           <argLine>@{argLine} ${weir.jvm} -XX:TieredStopAtLevel=4</argLine>
         </configuration>
       </plugin>
@@ -102,7 +103,8 @@
 
   <profiles>
     <profile>
-      <!-- What needs root, network namespaces, loop mounts, a C compiler; it fails where there are none. -->
+      <!-- Tests that need root, network namespaces, loop mounts and a C compiler. They fail if these are
+           unavailable. -->
       <id>faults</id>
       <properties>
         <weir.it.groups>faults</weir.it.groups>
@@ -121,7 +123,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- The console's pages in Chromium, which is installed if it is missing (Debian, as root). -->
+      <!-- Tests the console in Chromium, which is installed if it is missing (requires Debian and root). -->
       <id>console</id>
       <properties>
         <it.test>Console*IT</it.test>
@@ -130,7 +132,7 @@
       </properties>
       <dependencies>
         <dependency>
-          <!-- Looks for what keeps people out: contrasts, names, order. Only for the script in it. -->
+          <!-- Checks accessibility, such as contrast, labels and order. Only the script in this jar is used. -->
           <groupId>com.deque.html.axe-core</groupId>
           <artifactId>selenium</artifactId>
           <version>4.11.0</version>
@@ -145,7 +147,7 @@
       </dependencies>
     </profile>
     <profile>
-      <!-- Programs of others that need native code, kcat, and Python with confluent_kafka. -->
+      <!-- Tests third-party applications that need native code, kcat, or Python with confluent_kafka. -->
       <id>ecosystem</id>
       <properties>
         <it.test>EcosystemIT</it.test>
@@ -184,7 +186,7 @@
       </build>
     </profile>
     <profile>
-      <!-- The programs of examples/ in every language; see the root's profile of this name. -->
+      <!-- Tests the examples in every language; see the profile of the same name in the root pom. -->
       <id>examples</id>
       <properties>
         <it.test>ExamplesIT</it.test>

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Loaded into a node before the C library (LD_PRELOAD), it lets calls at some files fail, as a disk
-// would. $FAULTY_DISK_CONTROL names a file of one page that is shared with the test:
+// An LD_PRELOAD library that injects disk faults into a node's system calls on selected files. $FAULTY_DISK_CONTROL
+// names a one-page file that is shared with the test:
 //
-//   byte 0      '1' while the fault is there
-//   byte 1..    CALLS FAULT TIMES PATTERN, ended by a zero: for example
+//   byte 0      '1' while the fault is active
+//   byte 1..    CALLS FAULT TIMES PATTERN, zero-terminated, for example
 //               "fdatasync,fsync EIO 1 *.log". FAULT is an errno, SHORT, HANG or SLOW
-//               (each call takes 0.7 s, one at a time); TIMES 0 is always;
-//               PATTERN is for the whole path, and its * matches slashes too
-//   byte 4088   how many calls met the fault, 8 bytes in the machine's order
+//               (each call takes 0.7 s, one at a time); TIMES 0 means unlimited;
+//               PATTERN must match the whole path, and its * matches slashes too
+//   byte 4088   the number of calls that hit the fault, as 8 bytes in native byte order
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
@@ -39,7 +39,7 @@ __attribute__((constructor)) static void attach(void) {
     int file = name == NULL ? -1 : open(name, O_RDWR | O_CLOEXEC);
     void *page = file < 0 ? MAP_FAILED : mmap(NULL, PAGE, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
     if (page == MAP_FAILED) {
-        fprintf(stderr, "faulty_disk: no control file\n");
+        fprintf(stderr, "faulty_disk: cannot map the control file\n");
         _exit(99);
     }
     close(file);
@@ -50,14 +50,14 @@ static int is_armed(void) {
     return control != NULL && __atomic_load_n(control, __ATOMIC_ACQUIRE) == '1';
 }
 
-static int number_of(const char *fault) {
+static int fault_code(const char *fault) {
     if (strcmp(fault, "EIO") == 0) return EIO;
     if (strcmp(fault, "ENOSPC") == 0) return ENOSPC;
     if (strcmp(fault, "EMFILE") == 0) return EMFILE;
     if (strcmp(fault, "SHORT") == 0) return SHORT_WRITE;
     if (strcmp(fault, "HANG") == 0) return HANG;
     if (strcmp(fault, "SLOW") == 0) return SLOW;
-    fprintf(stderr, "faulty_disk: no fault %s\n", fault);
+    fprintf(stderr, "faulty_disk: unknown fault %s\n", fault);
     _exit(99);
 }
 
@@ -75,7 +75,7 @@ static void wait_for_slow_disk(void) {
     while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &end, NULL) == EINTR) continue;
 }
 
-// Whether a call is to fail: 0 or what with. One that hangs comes back when the fault is over.
+// Returns the fault to inject (an errno or SHORT_WRITE), or 0 for none. HANG blocks until the fault is cleared.
 static int fault(const char *call, const char *path) {
     char rule[PAGE], calls[128], name[16], pattern[PATH_MAX];
     unsigned long times;
@@ -93,12 +93,12 @@ static int fault(const char *call, const char *path) {
         __atomic_fetch_sub(hits, 1, __ATOMIC_ACQ_REL);
         return 0;
     }
-    int what = number_of(name);
-    if (what == SLOW) {
+    int code = fault_code(name);
+    if (code == SLOW) {
         wait_for_slow_disk();
         return 0;
     }
-    if (what != HANG) return what;
+    if (code != HANG) return code;
     while (is_armed()) usleep(1000);
     return 0;
 }
@@ -117,55 +117,55 @@ static int fault_at(const char *call, int file) {
     static result (*real)(__VA_ARGS__);                          \
     if (real == NULL) real = (result (*)(__VA_ARGS__)) dlsym(RTLD_NEXT, name)
 
-#define FAIL_IF(what) \
-    if ((what) > 0) { \
-        errno = (what); \
+#define FAIL_IF(code) \
+    if ((code) > 0) { \
+        errno = (code); \
         return -1; \
     }
 
 #define SYNC(name)                       \
     int name(int file) {                 \
         REAL(int, #name, int);           \
-        int what = fault_at(#name, file); \
-        FAIL_IF(what)                    \
+        int code = fault_at(#name, file); \
+        FAIL_IF(code)                    \
         return real(file);               \
     }
 
 SYNC(fsync)
 SYNC(fdatasync)
 
-static size_t some(size_t bytes, int what) {
-    return what == SHORT_WRITE && bytes > 1 ? bytes / 2 : bytes;
+static size_t write_size(size_t bytes, int code) {
+    return code == SHORT_WRITE && bytes > 1 ? bytes / 2 : bytes;
 }
 
 ssize_t write(int file, const void *from, size_t bytes) {
     REAL(ssize_t, "write", int, const void *, size_t);
-    int what = fault_at("write", file);
-    FAIL_IF(what)
-    return real(file, from, some(bytes, what));
+    int code = fault_at("write", file);
+    FAIL_IF(code)
+    return real(file, from, write_size(bytes, code));
 }
 
 ssize_t writev(int file, const struct iovec *from, int count) {
     REAL(ssize_t, "writev", int, const struct iovec *, int);
-    int what = fault_at("write", file);
-    FAIL_IF(what)
-    return what == SHORT_WRITE && from[0].iov_len > 0
-            ? write(file, from[0].iov_base, some(from[0].iov_len, what))
+    int code = fault_at("write", file);
+    FAIL_IF(code)
+    return code == SHORT_WRITE && from[0].iov_len > 0
+            ? write(file, from[0].iov_base, write_size(from[0].iov_len, code))
             : real(file, from, count);
 }
 
 #define PWRITE(name)                                               \
     ssize_t name(int file, const void *from, size_t bytes, off_t at) { \
         REAL(ssize_t, #name, int, const void *, size_t, off_t);    \
-        int what = fault_at("write", file);                        \
-        FAIL_IF(what)                                              \
-        return real(file, from, some(bytes, what), at);            \
+        int code = fault_at("write", file);                        \
+        FAIL_IF(code)                                              \
+        return real(file, from, write_size(bytes, code), at);      \
     }
 
 PWRITE(pwrite)
 PWRITE(pwrite64)
 
-// Only files that are made or written to.
+// Faults apply only to files that are opened for writing.
 #define OPEN(name)                                       \
     int name(const char *path, int flags, ...) {         \
         REAL(int, #name, const char *, int, ...);        \
@@ -173,8 +173,8 @@ PWRITE(pwrite64)
         va_start(rest, flags);                           \
         int mode = va_arg(rest, int);                    \
         va_end(rest);                                    \
-        int what = (flags & O_ACCMODE) == O_RDONLY ? 0 : fault("open", path); \
-        FAIL_IF(what)                                    \
+        int code = (flags & O_ACCMODE) == O_RDONLY ? 0 : fault("open", path); \
+        FAIL_IF(code)                                    \
         return real(path, flags, mode);                  \
     }
 
@@ -188,8 +188,8 @@ OPEN(open64)
         va_start(rest, flags);                                 \
         int mode = va_arg(rest, int);                          \
         va_end(rest);                                          \
-        int what = (flags & O_ACCMODE) == O_RDONLY ? 0 : fault("open", path); \
-        FAIL_IF(what)                                          \
+        int code = (flags & O_ACCMODE) == O_RDONLY ? 0 : fault("open", path); \
+        FAIL_IF(code)                                          \
         return real(directory, path, flags, mode);             \
     }
 

@@ -29,8 +29,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 
-/// Programs of others that need more than a JVM and its usual libraries: Kafka Streams with its
-/// native store, kcat, Python with librdkafka. Each on three nodes.
+/// Tests third-party clients that need native code against a three-node cluster: Kafka Streams with
+/// RocksDB, kcat, and Python with librdkafka.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EcosystemIT {
 
@@ -95,12 +95,12 @@ class EcosystemIT {
 
         try (var streams = new KafkaStreams(builder.build(), config)) {
             streams.start();
-            AwaitCondition.until("the first are counted", () -> !counts().isEmpty());
+            AwaitCondition.until("the first counts are written", () -> !counts().isEmpty());
             cluster.node(cluster.leader(client, "words", 0)).kill();
             produce("words");
 
             AwaitCondition.until(
-                    "all are counted",
+                    "all records are counted",
                     () ->
                             counts().size() == CUSTOMERS.size()
                                     && counts().values().stream()
@@ -109,7 +109,7 @@ class EcosystemIT {
         cluster.nodes().stream().filter(node -> !node.isAlive()).forEach(ClusterNodeProcess::start);
     }
 
-    /// The newest count of each.
+    /// Returns the latest count of each key.
     private Map<String, Long> counts() {
         var partition = new TopicPartition("counts", 0);
         var counts = new HashMap<String, Long>();

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/// Tests of real processes: the program is started as a user starts it, and judged by what it
-/// prints, by its exit code and by the files it leaves.
+/// Integration tests that run Weir as real processes. They start the binary as a user does, and
+/// check its output, its exit code and the files that it leaves.
 @NullMarked
 package dev.weir.it;
 

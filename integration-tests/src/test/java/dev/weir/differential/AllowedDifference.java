@@ -11,8 +11,8 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/// The deliberate differences between Weir and Kafka. `docs/kafka-differences.md` gives the reason
-/// for each, under the same id.
+/// The deliberate differences between Weir and Kafka. `docs/reference/kafka-differences.md` gives
+/// the reason for each, under the same id.
 enum AllowedDifference {
     // Features that Weir does not have.
     API_SET(
@@ -133,7 +133,7 @@ enum AllowedDifference {
                             && d.isError(Errors.INCONSISTENT_GROUP_PROTOCOL, Errors.NONE)
                             && !d.has("protocols", JsonNode::isEmpty)),
 
-    // Bugs and accidents of Kafka.
+    // Bugs and unintended behavior of Kafka.
     KAFKA_INTERNAL_ERROR(
             d ->
                     d.kafkaFails(Errors.UNKNOWN_SERVER_ERROR)

@@ -26,7 +26,7 @@ class AllowedDifferenceTest {
 
     @Test
     void documentationListsExactlyTheRulesOfTheTest() throws IOException {
-        var page = Files.readString(Path.of("..", "docs", "kafka-differences.md"));
+        var page = Files.readString(Path.of("..", "docs", "reference", "kafka-differences.md"));
         var rows =
                 Pattern.compile("^\\| `([a-z-]+)` \\|.+\\|.+\\|.+\\|$", Pattern.MULTILINE)
                         .matcher(page)

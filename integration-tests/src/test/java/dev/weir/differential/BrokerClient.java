@@ -22,11 +22,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/// The connections and symbols of one sequence on one broker. Connections are named and opened on
-/// first use. Not thread-safe.
+/// A client for one broker, Kafka or Weir, that holds the connections and the [SymbolTable] of one
+/// request sequence. Connections are named and opened on first use. Not thread-safe.
 final class BrokerClient implements AutoCloseable {
 
-    /// The field that describes a request without a response.
+    /// The only field of the placeholder for a missing response. Its value says whether the
+    /// connection was closed or timed out.
     static final String CONNECTION = "connection";
 
     static final String CLOSED = "closed";

@@ -13,14 +13,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// Generates the life of a classic group: members join, synchronize, send heartbeats and leave, and
-/// other requests arrive in every state of a rebalance.
+/// Generates the lifecycle of a classic consumer group: members join, synchronize, send heartbeats
+/// and leave, and other requests arrive in every state of a rebalance.
 ///
-/// A group has at most two members with the same order of protocols, because Kafka's choice of a
-/// leader or protocol among equal candidates depends on hash order. No timeout expires.
+/// A group has at most two members, which list their protocols in the same order, because Kafka's
+/// choice of a leader or protocol among equal candidates depends on hash order. No timeout expires.
 final class ClassicGroupRequestGenerator {
 
-    /// Marks a join of the only member of a group. It is not sent.
+    /// A request field that marks a JoinGroup from the only member of a group. The field is not
+    /// sent.
     static final String SOLE_MEMBER = "sole_member";
 
     private static final int TIMEOUT_MS = 120_000;

@@ -13,8 +13,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import java.util.List;
 import java.util.Map;
 
-/// Generates requests that read and change configurations. Changes of a broker are only validated,
-/// because they would affect the other sequences.
+/// Generates requests that read and change configurations. Changes to a broker's configuration are
+/// only validated, because they would affect the other sequences.
 final class ConfigRequestGenerator {
 
     static final int TOPIC = 2;

@@ -20,11 +20,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
-/// Generates the life of a group of the consumer protocol (KIP-848).
+/// Generates the lifecycle of a group that uses the consumer protocol (KIP-848).
 ///
-/// The protocol leaves open how many heartbeats a reconciliation takes and which epochs it uses. So
-/// after each change the members send heartbeats to each broker separately until its group is
-/// stable, and then the descriptions of the groups are compared.
+/// The protocol does not specify how many heartbeats a reconciliation takes or which epochs it
+/// uses. After each change, the members therefore send heartbeats to each broker separately until
+/// its group is stable. Then the descriptions of the groups are compared.
 final class ConsumerGroupRequestGenerator {
 
     private static final ApiKeys HEARTBEAT = ApiKeys.CONSUMER_GROUP_HEARTBEAT;

@@ -19,10 +19,11 @@ import java.util.function.Function;
 /// a few milliseconds.
 final class FetchRequestGenerator {
 
-    /// Marks a fetch that directly follows a write with `acks` 0 or 1. It is not sent.
+    /// A request field that marks a fetch directly after a write with `acks` 0 or 1. The field is
+    /// not sent.
     static final String BEFORE_FLUSH = "before_flush";
 
-    /// Marks a request that follows a deletion of records. It is not sent.
+    /// A request field that marks a request after a deletion of records. The field is not sent.
     static final String AFTER_DELETION = "after_deletion";
 
     private static final int MEBIBYTE = 1 << 20;
@@ -228,8 +229,10 @@ final class FetchRequestGenerator {
                 SequenceTopicTracker.TIMEOUT_MS);
     }
 
-    /// @param hasAppendTime whether the brokers' clocks decide which record has the largest
-    ///   timestamp
+    /// Sends a ListOffsets request with a random timestamp.
+    ///
+    /// @param hasAppendTime whether the topic uses `LogAppendTime`, so that the brokers' clocks
+    ///   determine which record has the largest timestamp
     void listOffsets(boolean hasAppendTime) {
         var target = topics.target();
         long recordMs = sequence.startMs() - 3_600_000 + choices.between(0, 10);

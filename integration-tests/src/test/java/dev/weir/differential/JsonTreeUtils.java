@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import java.util.Arrays;
 import java.util.Collection;
 
-/// Builds the trees that represent requests and responses. Field names are those of Kafka's
+/// Builds the JSON trees that represent requests and responses. Field names are those of Kafka's
 /// protocol guide, such as `error_code`.
 final class JsonTreeUtils {
 

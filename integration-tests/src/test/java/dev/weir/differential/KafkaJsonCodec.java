@@ -30,8 +30,9 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Converts between trees and Kafka's wire format, driven by the schemas of Kafka's client library.
-/// Byte fields are represented as ISO-8859-1 text, and record sets as lists of decoded batches.
+/// Converts between JSON trees and Kafka's wire format, using the schemas of Kafka's client
+/// library. Byte fields are represented as ISO-8859-1 text, and record sets as lists of decoded
+/// batches.
 final class KafkaJsonCodec {
 
     private static final String CLIENT_ID = "differential";

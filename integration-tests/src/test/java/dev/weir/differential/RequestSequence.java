@@ -15,7 +15,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
 
-/// Sends the requests of one seed to both brokers and compares the responses. Not thread-safe.
+/// Sends the requests generated from one random seed to both Kafka and Weir, and compares the
+/// responses. Not thread-safe.
 final class RequestSequence implements AutoCloseable {
 
     static final String MAIN_CONNECTION = "main";
@@ -76,7 +77,7 @@ final class RequestSequence implements AutoCloseable {
         return prefix + suffix;
     }
 
-    /// Returns such a name with exactly this length.
+    /// Returns a name of exactly this length that no other sequence uses.
     String name(int length) {
         return prefix + "x".repeat(length - prefix.length());
     }
@@ -98,7 +99,7 @@ final class RequestSequence implements AutoCloseable {
         return choices.from(run.versions().get(api));
     }
 
-    /// Returns such a version that is at least `min`.
+    /// Returns a random version that both brokers support and that is at least `min`.
     int version(ApiKeys api, int min) {
         return choices.between(min, run.versions().get(api).getLast());
     }
@@ -146,8 +147,8 @@ final class RequestSequence implements AutoCloseable {
         return compare(exchanges, (_, _) -> {});
     }
 
-    /// The same, with an action that sees and may change each broker's response before it is
-    /// normalized.
+    /// Like [#compare(List)], but first passes each broker's response to `action`, which may change
+    /// it before it is normalized.
     List<JsonNode> compare(List<Exchange> exchanges, BiConsumer<BrokerClient, ObjectNode> action) {
         var fromKafka = new ArrayList<ObjectNode>();
         var fromWeir = new ArrayList<ObjectNode>();

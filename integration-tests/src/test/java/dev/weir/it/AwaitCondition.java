@@ -8,19 +8,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/// Waits for what other processes do.
+/// Polls until a condition on other processes holds.
 final class AwaitCondition {
 
-    /// Asked more often, nodes that start beside it on two cores would start more slowly.
+    /// More frequent polling would slow down the nodes' startup on a machine with two cores.
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(25);
 
-    /// Long enough for a machine that does a lot besides.
+    /// Long enough for a heavily loaded machine.
     static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);
 
     private AwaitCondition() {}
 
-    /// Waits until a condition holds. That a cluster does not answer while it heals counts as "not
-    /// yet".
+    /// Waits until the condition holds. A [ClientException] counts as false, because a cluster may
+    /// not respond while it recovers.
     static void until(String description, BooleanSupplier condition) {
         until(description, DEFAULT_TIMEOUT, condition);
     }
@@ -37,7 +37,8 @@ final class AwaitCondition {
                 lastFailure = e;
             }
             if (System.nanoTime() - deadlineNs > 0) {
-                throw new AssertionError("not within " + timeout + ": " + description, lastFailure);
+                throw new AssertionError(
+                        "timed out after " + timeout + " waiting for: " + description, lastFailure);
             }
             LockSupport.parkNanos(POLL_NS);
         }

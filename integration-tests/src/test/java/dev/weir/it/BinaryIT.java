@@ -25,7 +25,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// The one file that an operator copies: what `./mvnw package` makes.
+/// Tests the single-file `weir` binary that `./mvnw package` builds: how it unpacks itself,
+/// restores missing files, and uses its AOT cache and native libraries.
 @Order(1)
 class BinaryIT {
 
@@ -42,7 +43,7 @@ class BinaryIT {
 
     @BeforeAll
     static void unpackOnce() throws IOException {
-        assertThat(WeirBinary.FILE).as("made by ./mvnw package").isExecutable();
+        assertThat(WeirBinary.FILE).as("the binary that ./mvnw package builds").isExecutable();
         weir = WeirBinary.withBarePath(Path.of("target/bare-path").toAbsolutePath());
         home = createUserHome(shared);
         assertPrintsVersion(weir.run(home, "--version"));
@@ -96,7 +97,7 @@ class BinaryIT {
 
     @Test
     void unwritableHomeWarnsOnceAndUsesFallbackDirectory() throws IOException {
-        // Given: not even root makes a directory below a file
+        // Given a `.cache` that is a file, so that not even root can create a directory in it
         Files.writeString(directory.resolve(".cache"), "");
         var temporary = Files.createDirectory(directory.resolve("tmp"));
         var environment = Map.of("HOME", directory.toString(), "TMPDIR", temporary.toString());
@@ -120,7 +121,8 @@ class BinaryIT {
         var result = weir.run(Map.of("TMPDIR", temporary.toString()), "--version");
 
         assertThat(result.assertFailedWithOneLine())
-                .contains("HOME is not set", "not a directory of this user", "WEIR_CACHE_DIR");
+                .contains(
+                        "HOME is not set", "not a directory owned by this user", "WEIR_CACHE_DIR");
         assertThat(list(elsewhere)).isEmpty();
     }
 
@@ -137,7 +139,7 @@ class BinaryIT {
                 weir.withFile(truncated)
                         .run(Map.of("WEIR_CACHE_DIR", cache.toString()), "--version");
 
-        assertThat(result.assertFailedWithOneLine()).contains("damaged");
+        assertThat(result.assertFailedWithOneLine()).contains("is corrupt");
         assertThat(list(cache)).isEmpty();
     }
 
@@ -204,7 +206,7 @@ class BinaryIT {
 
     @Test
     void sharedUnpackDirectoryIsReusedByAnotherUser() throws IOException {
-        // Given the steps of docs/operations.md, without the users
+        // Given the steps of docs/guides/operations.md, all run by the same user
         var sharedDirectory = Files.createDirectory(directory.resolve("lib")).toString();
         var data = Files.createDirectory(directory.resolve("data"));
         var environment = Map.of("WEIR_SHARED_DIR", sharedDirectory, "HOME", data.toString());
@@ -237,7 +239,7 @@ class BinaryIT {
         assertThat(list(data)).hasSize(1);
     }
 
-    /// As `cp -r`, a backup or a layer of an image leave it.
+    /// `cp -r`, a restored backup and a container image layer all change modification times.
     @Test
     void copyWithDifferentFileTimesUsesAotCache() throws IOException {
         var copy = directory.resolve("copy");
@@ -260,7 +262,7 @@ class BinaryIT {
 
     @Test
     void nodeServesAllCodecsAndLoadsClassesFromAotCache() throws Exception {
-        // Given a cluster of the binary
+        // Given a cluster that logs class loading
         var loaded = directory.resolve("loaded");
         var data = directory.resolve("cluster").toString();
         var logged =
@@ -280,7 +282,7 @@ class BinaryIT {
                             "WEIR_BOOTSTRAP",
                             ready.get("bootstrap").getAsString());
 
-            // When records of every codec go through it, whose native libraries it brings
+            // When records are produced with every codec, using the bundled native libraries
             assertQuiet(weir.run(client, "topic", "create", "t", "--partitions", "1"));
             for (var codec : List.of("none", "gzip", "snappy", "lz4", "zstd")) {
                 var produce = weir.start(client, "produce", "t", "--compression", codec);
@@ -297,7 +299,9 @@ class BinaryIT {
                                     .collect(Collectors.joining()));
             var node = ready.getAsJsonArray("nodes").get(0).getAsJsonObject();
             assertThat(cachedClassRatio(Path.of(loaded + "-" + node.get("pid").getAsLong())))
-                    .as("classes that are in the cache; if few: sh src/main/sh/train.sh .")
+                    .as(
+                            "share of classes loaded from the AOT cache; to raise it, run: sh"
+                                    + " src/main/sh/train.sh .")
                     .isGreaterThan(MIN_CACHED_CLASS_RATIO);
         } finally {
             dev.toHandle().destroy();
@@ -305,10 +309,10 @@ class BinaryIT {
         }
     }
 
-    /// As where `/tmp` is mounted noexec.
+    /// Simulates a host on which `/tmp` is mounted `noexec`.
     @Test
     void nativeCodecsWorkWithoutUsableTempDirectory() throws Exception {
-        // Given a cluster that could not copy a library anywhere
+        // Given a cluster that has no temporary directory to extract a native library to
         var options = "-Djava.io.tmpdir=" + directory.resolve("missing");
         var environment = Map.of("HOME", home.get("HOME"), "WEIR_JVM_OPTS", options);
         var data = directory.resolve("cluster").toString();
@@ -367,7 +371,8 @@ class BinaryIT {
                 .contains("Java 25");
     }
 
-    /// One in which the program may unpack itself: something is there.
+    /// Creates a home directory and returns an environment that points to it. The directory is not
+    /// empty, because the binary does not unpack into a home that could be a data directory.
     private static Map<String, String> createUserHome(Path directory) throws IOException {
         var home = Files.createDirectory(directory.resolve("home"));
         Files.writeString(home.resolve(".profile"), "");

@@ -11,16 +11,17 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Random;
 
-/// Draws the faults of a storm on three nodes. A seed always gives the same sequence, and every
-/// kind of fault occurs once before any is repeated. Not thread-safe.
+/// Generates random faults for a three-node [ChaosHarness]. A seed always gives the same sequence.
+/// Fault kinds are drawn from a shuffled list, so every kind occurs regularly; `KILL` is twice as
+/// frequent as the others. Not thread-safe.
 final class ChaosFaultPlan {
 
     /// One fault, or two that overlap.
     ///
-    /// @param faults are injected in order, and repaired in the same order
+    /// @param faults the faults, in the order in which they are injected and repaired
     /// @param stagger the time between two injections, and between two repairs
     /// @param hold the time between the last injection and the first repair
-    /// @param quietPeriod the time without faults after all partitions take writes again
+    /// @param quietPeriod the time without faults after all partitions accept writes again
     record Round(List<ChaosFault> faults, Duration stagger, Duration hold, Duration quietPeriod) {}
 
     private final Random random;

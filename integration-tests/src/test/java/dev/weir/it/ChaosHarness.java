@@ -29,18 +29,19 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
-/// Three nodes, each with its own network namespace and disk, under a [VerifiableWorkload] of
-/// Kafka's and Weir's clients on the same partitions. A test injects and repairs faults and then
-/// calls [#finish].
+/// Runs a three-node cluster for fault injection tests. Each node has its own network namespace and
+/// disk, and a [VerifiableWorkload] of Kafka and Weir clients uses the same partitions. A test
+/// injects and repairs faults and then calls [#finish].
 ///
-/// Needs root. Several storms can run at the same time. Not thread-safe.
+/// Requires root. Several harnesses can run at the same time. Not thread-safe.
 final class ChaosHarness implements AutoCloseable {
 
     private static final String TOPIC = "storm";
     private static final int PARTITIONS = 4;
     private static final int NODES = 3;
 
-    /// Limits every wait. It detects a cluster that never recovers, not one that is slow.
+    /// The timeout of every wait. It is meant to detect a cluster that never recovers, not a slow
+    /// one.
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
     /// 50 records a second for each of the five producers.
@@ -60,7 +61,7 @@ final class ChaosHarness implements AutoCloseable {
     private final List<ChaosFault> activeNetworkFaults = new ArrayList<>();
     private int faults;
 
-    /// Starts the cluster and the load, and returns when every partition takes writes.
+    /// Starts the cluster and the workload, and returns when every partition accepts writes.
     ///
     /// @param name identifies the run in its output
     ChaosHarness(String name, Path directory) throws IOException {
@@ -143,7 +144,7 @@ final class ChaosHarness implements AutoCloseable {
         load.addReader(kafka);
         load.addReader(direct.inRack("rack-2"));
 
-        // Members come and go at different intervals, so rebalances coincide with faults.
+        // Members leave and rejoin at different intervals, so rebalances coincide with faults.
         var classic =
                 kafka.with("group.protocol", "classic")
                         .with("session.timeout.ms", 15_000)
@@ -210,7 +211,7 @@ final class ChaosHarness implements AutoCloseable {
         }
     }
 
-    /// Ends a fault. Does not wait until restarted nodes serve.
+    /// Ends a fault. Does not wait until restarted nodes are ready.
     void repair(ChaosFault fault) {
         var nodes = fault.nodes().stream().map(cluster::node).toList();
         switch (fault.kind()) {
@@ -235,7 +236,7 @@ final class ChaosHarness implements AutoCloseable {
         log("repair " + fault);
     }
 
-    /// Lets the current faults last for this long.
+    /// Waits for `duration` with the current faults in place.
     void hold(Duration duration) {
         var endNs = System.nanoTime() + duration.toNanos();
         await("the end of " + duration, () -> System.nanoTime() - endNs >= 0);
@@ -244,8 +245,10 @@ final class ChaosHarness implements AutoCloseable {
     /// Waits until every partition has acknowledged another record. Replicas may still be behind.
     void awaitWrites() {
         var nowNs = System.nanoTime();
-        await("every partition takes writes", () -> load.hasEveryPartitionAcknowledgedSince(nowNs));
-        log("every partition takes writes; " + load.acknowledged() + " acknowledged");
+        await(
+                "every partition accepts writes",
+                () -> load.hasEveryPartitionAcknowledgedSince(nowNs));
+        log("every partition accepts writes; " + load.acknowledged() + " acknowledged");
     }
 
     private void awaitGreen() {
@@ -263,7 +266,7 @@ final class ChaosHarness implements AutoCloseable {
         }
     }
 
-    /// Stops the load and the cluster, prints a summary line, and asserts every guarantee. All
+    /// Stops the workload and the cluster, prints a summary line, and asserts every guarantee. All
     /// faults must have been repaired.
     VerifiableWorkload.Result finish() {
         awaitWrites();
@@ -354,12 +357,12 @@ final class ChaosHarness implements AutoCloseable {
         for (var node : cluster.nodes()) {
             if (!node.isAlive() && !stoppedNodes.contains(node.id())) {
                 throw new AssertionError(
-                        "node " + node.id() + " exited by itself: " + node.logTail());
+                        "node " + node.id() + " exited unexpectedly: " + node.logTail());
             }
         }
     }
 
-    /// Appends to `faults.log`, beside the directories of the nodes.
+    /// Appends a line to `faults.log`, next to the node directories.
     private void log(String event) {
         ProcessCluster.append(
                 directory.resolve("faults.log"), LocalTime.now() + " " + event + "\n");

@@ -17,18 +17,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Runs the `weir` that was built, as its users do.
+/// Runs the built `weir` binary as a child process.
 final class CliRunner {
 
     static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     private CliRunner() {}
 
-    /// What a finished command left.
+    /// The exit code and output of a finished command.
     ///
-    /// @param exitCode as the shell sees it
     /// @param out standard output
-    /// @param err standard error, as text
+    /// @param err standard error, decoded as UTF-8
     record Result(int exitCode, byte[] out, String err) {
 
         String outText() {
@@ -41,14 +40,14 @@ final class CliRunner {
         }
 
         Result assertSucceeded() {
-            assertThat(exitCode).as("exit code; it said: %s", err).isZero();
+            assertThat(exitCode).as("exit code; stderr: %s", err).isZero();
             return this;
         }
 
-        /// The one line that a failed command says. What it waited for on a slow machine does not
-        /// count.
+        /// Asserts that the command failed with exactly one error line, and returns that line.
+        /// Ignores the `waiting:` notices that a command prints on a slow machine.
         String assertFailedWithOneLine() {
-            assertThat(exitCode).as("exit code; it said: %s", err).isNotZero();
+            assertThat(exitCode).as("exit code; stderr: %s", err).isNotZero();
             var lines = err.lines().filter(line -> !line.startsWith("waiting: ")).toList();
             assertThat(lines).as(err).hasSize(1);
             assertThat(lines.getFirst()).startsWith("error: ");
@@ -56,12 +55,12 @@ final class CliRunner {
         }
     }
 
-    /// Runs a command to its end.
+    /// Runs a command and waits for it to exit.
     static Result run(String... arguments) {
         return runWithInput(new byte[0], arguments);
     }
 
-    /// Runs a command to its end; `input` is its standard input.
+    /// Runs a command with `input` as its standard input and waits for it to exit.
     static Result runWithInput(byte[] input, String... arguments) {
         var process = start(arguments);
         var out = read(process.getInputStream());
@@ -69,12 +68,13 @@ final class CliRunner {
         try (var stdin = process.getOutputStream()) {
             stdin.write(input);
         } catch (IOException e) {
-            // It ended before it had read all; its exit code says why.
+            // The command exited before reading all of its input; the exit code reports the
+            // failure.
         }
         return await(process, out, err);
     }
 
-    /// Waits for the end of a command that [#start] started.
+    /// Waits for a started command to exit. Kills it and fails the test after [#TIMEOUT].
     static Result await(
             Process process, CompletableFuture<byte[]> out, CompletableFuture<byte[]> err) {
         try {
@@ -90,12 +90,10 @@ final class CliRunner {
         return new Result(process.exitValue(), out.join(), new String(err.join(), UTF_8));
     }
 
-    /// Starts a command.
     static Process start(String... arguments) {
         return start(builder(arguments));
     }
 
-    /// Starts what was prepared.
     static Process start(ProcessBuilder builder) {
         try {
             return builder.start();
@@ -104,7 +102,8 @@ final class CliRunner {
         }
     }
 
-    /// A command that may be given other words before it, and other places to write to.
+    /// Returns a builder for a command, so that the caller can add a prefix or redirect its
+    /// streams.
     static ProcessBuilder builder(String... arguments) {
         var command = new ArrayList<>(List.of(WeirBinary.FILE.toString()));
         command.addAll(List.of(arguments));
@@ -112,13 +111,13 @@ final class CliRunner {
         var environment = builder.environment();
         environment.put("WEIR_CACHE_DIR", WeirBinary.FILE.resolveSibling("unpacked").toString());
         environment.put("WEIR_HEAP", "256m");
-        // Nodes that live for seconds: the optimising compiler would cost more than they do.
+        // These processes run for only seconds, too short for the C2 compiler to pay off.
         environment.put("WEIR_JVM_OPTS", "-XX:TieredStopAtLevel=1");
         environment.remove("WEIR_BOOTSTRAP");
         return builder;
     }
 
-    /// Reads a stream to its end, on a thread of its own.
+    /// Reads a stream to its end on a new thread.
     static CompletableFuture<byte[]> read(InputStream in) {
         return CompletableFuture.supplyAsync(
                 () -> {
@@ -131,7 +130,7 @@ final class CliRunner {
                 task -> Thread.ofPlatform().daemon().start(task));
     }
 
-    /// Closes; the command reads the end of its input.
+    /// Closes a command's standard input, so that it reads end of file.
     static void close(OutputStream out) {
         try {
             out.close();
@@ -140,7 +139,7 @@ final class CliRunner {
         }
     }
 
-    /// Writes and flushes.
+    /// Writes the bytes from `from` (inclusive) to `to` (exclusive) and flushes.
     static void write(OutputStream out, byte[] bytes, int from, int to) {
         try {
             out.write(bytes, from, to - from);

@@ -14,6 +14,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
+/// Tests the `weir bench` and `weir log` commands by running the binary against real nodes and
+/// their files.
 @Order(1)
 @Tag("long")
 class CliToolsIT {

@@ -6,15 +6,16 @@ import dev.weir.client.TopicPartition;
 import java.util.List;
 import java.util.Map;
 
-/// What clients saw of a cluster, and what it holds in the end.
+/// The operations that clients performed during a test, with their outcomes and the final contents
+/// of the partitions. [ClientHistoryChecker] verifies it.
 ///
-/// @param sent every record that a client handed over, in any order
-/// @param read every record that a reader got while the cluster was under load; those of one reader
-///   in the order in which it got them
-/// @param stored what each partition holds when all is over, in the order of one read from its
-///   start to its high watermark
+/// @param sent every record that was passed to a producer, in any order
+/// @param read every record that a reader received during the workload; each reader's records are
+///   in the order in which it received them
+/// @param stored the final contents of each partition, from one read between the log start offset
+///   and the high watermark
 /// @param assignments every assignment of a partition to a group member; the records that members
-///   got are in `read`, each before any commit that covers it was sent
+///   received are added to `read` before any commit that covers them is sent
 /// @param commits every offset that a group member tried to commit
 record ClientHistory(
         List<SentRecord> sent,
@@ -23,48 +24,49 @@ record ClientHistory(
         List<Assignment> assignments,
         List<Commit> commits) {
 
-    /// Names a record; it is part of the record's value, so that it can be told from what is
-    /// stored.
+    /// Identifies a record. The id is embedded in the record's value, so stored records can be
+    /// matched with sent ones.
     ///
-    /// @param producer who sent it
-    /// @param number rises by one with each record that the producer sends to a partition
+    /// @param producer the id of the producer that sent the record
+    /// @param number increases by one with each record that the producer sends to a partition
     record RecordId(int producer, long number) {}
 
-    /// What a client was told about a record. Times are of one monotonic clock.
+    /// The result of a send, as reported to the client. All times come from one monotonic clock.
     sealed interface Outcome {
 
-        /// It is stored.
+        /// The record was stored at `offset`.
         record Acknowledged(long offset, long timeNs) implements Outcome {}
 
-        /// It is not stored, and never will be.
+        /// The record was not stored, and never will be.
         record Rejected(String reason) implements Outcome {}
 
-        /// It may be stored.
+        /// The record may or may not have been stored.
         record Unknown() implements Outcome {}
     }
 
-    /// A record that a client handed over.
+    /// A record that was passed to a producer.
     ///
-    /// @param crc of its whole value
-    /// @param timeNs when, at the latest, the cluster had not heard of it yet
+    /// @param crc the CRC of the whole value
+    /// @param timeNs a time just before the send, when the cluster cannot have had the record yet
     record SentRecord(
             TopicPartition partition, RecordId id, int crc, long timeNs, Outcome outcome) {}
 
-    /// A record that a reader got.
+    /// A record that a reader received.
     record ReadRecord(int reader, TopicPartition partition, long offset, RecordId id, int crc) {}
 
-    /// A record that is there in the end.
+    /// A record that is in the log at the end of the test.
     record StoredRecord(long offset, RecordId id, int crc) {}
 
-    /// A partition was assigned to a group member.
+    /// The assignment of a partition to a group member.
     ///
-    /// @param reader identifies the member's reads until it gives the partition up
+    /// @param reader identifies the member's reads until the partition is revoked or lost
     record Assignment(String group, int reader, TopicPartition partition, long timeNs) {}
 
     /// A commit of the next offset to read.
     ///
-    /// @param isAcknowledged `false` if it failed; it may still take effect at any later time
-    /// @param timeNs when the member learned the outcome
+    /// @param isAcknowledged `false` if the commit failed; it may still take effect at any later
+    ///   time
+    /// @param timeNs when the member received the outcome
     record Commit(
             String group,
             TopicPartition partition,

@@ -21,33 +21,35 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Judges a history. A log needs no search for an order that explains what was seen, as a register
-/// does: the offsets are the order, and each rule is one walk.
+/// Checks a [ClientHistory] for lost, duplicated and reordered records and for violations of
+/// consumer group guarantees.
 ///
-/// Pure; it knows nothing of the cluster but the history.
+/// Unlike a linearizability check of a register, this needs no search for a valid order: the
+/// offsets are the order, so each invariant takes one pass. The check uses only the history and
+/// performs no I/O.
 final class ClientHistoryChecker {
 
-    /// What a log promises.
+    /// The guarantees that a history must satisfy.
     enum Invariant {
-        /// A record that was acknowledged is there.
+        /// Every acknowledged record is in the log.
         NO_ACKNOWLEDGED_LOSS,
-        /// A record that was acknowledged is there at its offset, with its bytes.
+        /// Every acknowledged record is at its acknowledged offset, with unchanged bytes.
         ACKNOWLEDGED_RECORDS_UNCHANGED,
-        /// A record is there once.
+        /// No record is stored more than once.
         NO_DUPLICATE,
-        /// The records of a producer are in the order in which it sent them.
+        /// The records of a producer are stored in the order in which they were sent.
         PRODUCER_ORDER,
-        /// What a reader got is there, at that offset, with those bytes.
+        /// Every record that was read is still at the same offset, with the same bytes.
         READ_RECORDS_UNCHANGED,
-        /// A reader gets the offsets in order, each once, none left out.
+        /// A reader receives records in offset order, without duplicates or omissions.
         READS_ARE_CONTIGUOUS,
-        /// A record that was acknowledged before another one was sent is before it.
+        /// A record that was acknowledged before another one was sent has the lower offset.
         REAL_TIME_ORDER,
-        /// What is there was sent, with those bytes.
+        /// Every stored record was sent, with the same bytes.
         NO_PHANTOM_RECORDS,
-        /// A record that was refused is not there.
+        /// No rejected record is stored.
         NO_REJECTED_RECORD_STORED,
-        /// One read from start to end gets rising offsets.
+        /// The final read of a partition returns strictly increasing offsets.
         OFFSETS_INCREASE,
         /// A group member never starts after a record that no member has received.
         GROUP_SKIPS_NO_RECORD,
@@ -57,7 +59,7 @@ final class ClientHistoryChecker {
         GROUP_REACHES_THE_END
     }
 
-    /// A broken promise.
+    /// A violation of an invariant in one partition.
     record Violation(Invariant invariant, TopicPartition partition, String text) {}
 
     private final ClientHistory history;
@@ -67,7 +69,7 @@ final class ClientHistoryChecker {
         this.history = history;
     }
 
-    /// Every violation, those of one partition together.
+    /// Returns all violations, grouped by partition.
     static List<Violation> check(ClientHistory history) {
         var checker = new ClientHistoryChecker(history);
         var partitions =
@@ -97,7 +99,8 @@ final class ClientHistoryChecker {
                 .forEach(group -> checkGroup(group, partition, sent, byOffset));
     }
 
-    /// Offsets, duplicates and the producers' order, from what is stored alone. Fills the two maps.
+    /// Checks the stored records for offset order, duplicates and producer order. Fills `byOffset`
+    /// and `offsets`.
     private void checkStored(
             TopicPartition partition,
             List<StoredRecord> stored,
@@ -122,7 +125,7 @@ final class ClientHistoryChecker {
                 report(
                         Invariant.PRODUCER_ORDER,
                         partition,
-                        record + " is after number " + previous);
+                        record + " is stored after record number " + previous);
             }
         }
     }
@@ -159,14 +162,18 @@ final class ClientHistoryChecker {
             @Nullable StoredRecord actual,
             @Nullable Long actualOffset) {
         if (actual == null && actualOffset == null) {
-            report(Invariant.NO_ACKNOWLEDGED_LOSS, partition, record + " is not there");
+            report(Invariant.NO_ACKNOWLEDGED_LOSS, partition, record + " is missing");
         } else if (actual == null
                 || !actual.id().equals(record.id())
                 || actual.crc() != record.crc()) {
             report(
                     Invariant.ACKNOWLEDGED_RECORDS_UNCHANGED,
                     partition,
-                    record + " was found as " + actual + ", and at offset " + actualOffset);
+                    record
+                            + " has changed: its offset holds "
+                            + actual
+                            + ", and its id is at offset "
+                            + actualOffset);
         }
     }
 
@@ -211,8 +218,8 @@ final class ClientHistoryChecker {
                 && byOffset.subMap(previous, false, read.offset(), false).isEmpty();
     }
 
-    /// Walks sends and acknowledgements by time: no record may be below the highest offset that was
-    /// acknowledged before it was sent.
+    /// Checks, in time order, that no record is stored at or below the highest offset that was
+    /// acknowledged before the record was sent.
     private void checkRealTimeOrder(
             TopicPartition partition, List<SentRecord> sent, Map<RecordId, Long> offsets) {
         var acknowledged = new ArrayList<Outcome.Acknowledged>();
@@ -241,12 +248,18 @@ final class ClientHistoryChecker {
                 report(
                         Invariant.REAL_TIME_ORDER,
                         partition,
-                        record + " at " + offset + " was sent after " + highest + " was known");
+                        record
+                                + " at offset "
+                                + offset
+                                + " was sent after offset "
+                                + highest
+                                + " was acknowledged");
             }
         }
     }
 
-    /// Checks where each assignment starts. The rules for readers cover the rest of it.
+    /// Checks the offset at which each assignment starts, and that the group reaches the end. The
+    /// invariants for readers cover the reads in between.
     private void checkGroup(
             String group,
             TopicPartition partition,

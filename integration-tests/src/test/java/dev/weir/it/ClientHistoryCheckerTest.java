@@ -19,7 +19,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// One planted history a rule: a checker that finds nothing in it is blind to that rule.
+/// Tests [ClientHistoryChecker] with handwritten histories: valid ones, and at least one violation
+/// of each invariant.
 class ClientHistoryCheckerTest {
 
     private static final TopicPartition PARTITION = new TopicPartition("t", 0);

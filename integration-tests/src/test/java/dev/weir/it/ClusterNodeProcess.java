@@ -24,10 +24,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// One node of a [ProcessCluster], as an operator sees it: a configuration file, a process,
-/// signals.
+/// Controls one node of a [ProcessCluster] as an operator would: through its configuration file,
+/// the `weir` binary and signals.
 ///
-/// **Threading:** one thread.
+/// Not thread-safe.
 final class ClusterNodeProcess {
 
     /// Three nodes can need more than a minute to start on an overloaded machine.
@@ -43,7 +43,8 @@ final class ClusterNodeProcess {
     private @Nullable Process process;
     private CompletableFuture<String> ready = new CompletableFuture<>();
 
-    /// @param commandPrefix words that a command of this node begins with, to run it somewhere else
+    /// @param commandPrefix prepended to the `weir server` command, for example to run it in a
+    ///   network namespace
     ClusterNodeProcess(int id, String host, int port, Path config, List<String> commandPrefix) {
         this.id = id;
         this.host = host;
@@ -64,7 +65,7 @@ final class ClusterNodeProcess {
         return host;
     }
 
-    /// `HOST:PORT` for clients.
+    /// Returns the client address as `HOST:PORT`.
     String address() {
         return host + ":" + port;
     }
@@ -81,7 +82,7 @@ final class ClusterNodeProcess {
         return config.resolveSibling("data");
     }
 
-    /// `weir format`; what it printed.
+    /// Runs `weir format` and returns its JSON output.
     JsonObject format(String... arguments) {
         var all = new ArrayList<>(List.of("format", "--config", config.toString()));
         all.addAll(List.of("--output", "json"));
@@ -91,7 +92,7 @@ final class ClusterNodeProcess {
 
     /// Starts the process. Does not wait.
     void start() {
-        // Nodes do not outlive a test that was killed.
+        // `--stop-with` stops the node if the test's JVM is killed.
         var self = String.valueOf(ProcessHandle.current().pid());
         var command =
                 CliRunner.builder("server", "--config", config.toString(), "--stop-with", self);
@@ -121,11 +122,12 @@ final class ClusterNodeProcess {
                             } catch (IOException e) {
                                 firstLine.completeExceptionally(e);
                             }
-                            firstLine.completeExceptionally(new IOException("it ended"));
+                            firstLine.completeExceptionally(
+                                    new IOException("the node exited before it was ready"));
                         });
     }
 
-    /// Waits until the node says that it serves.
+    /// Waits until the node prints its ready line.
     void awaitReady() {
         try {
             var line = ready.get(START_TIMEOUT_SECONDS, TimeUnit.SECONDS);
@@ -139,13 +141,11 @@ final class ClusterNodeProcess {
         }
     }
 
-    /// Waits for a process that ends by itself.
-    ///
-    /// @return its exit code
+    /// Waits for the process to exit, without sending a signal, and returns its exit code.
     int awaitExit() {
         try {
             assertThat(running().waitFor(START_TIMEOUT_SECONDS, TimeUnit.SECONDS))
-                    .as("node %d ends by itself; it said: %s", id, logTail())
+                    .as("node %d exits on its own; log: %s", id, logTail())
                     .isTrue();
             return running().exitValue();
         } catch (InterruptedException e) {
@@ -162,38 +162,36 @@ final class ClusterNodeProcess {
         return running().pid();
     }
 
-    /// kill -9, and waits until it is gone.
+    /// Sends SIGKILL and waits for the process to exit.
     void kill() {
         signalKill();
         awaitTermination();
     }
 
-    /// kill -9; does not wait.
+    /// Sends SIGKILL. Does not wait.
     void signalKill() {
         running().toHandle().destroyForcibly();
     }
 
-    /// SIGTERM, and waits.
-    ///
-    /// @return the exit code
+    /// Sends SIGTERM, waits for the process to exit, and returns its exit code.
     int terminate() {
         signalTerminate();
         awaitTermination();
         return running().exitValue();
     }
 
-    /// SIGTERM; does not wait.
+    /// Sends SIGTERM. Does not wait.
     void signalTerminate() {
-        // Not Process.destroy, which closes the streams as well.
+        // Process.destroy would also close the process's streams.
         running().toHandle().destroy();
     }
 
-    /// Stops the process where it stands.
+    /// Suspends the process with SIGSTOP.
     void pause() {
         signal("STOP");
     }
 
-    /// Lets it go on.
+    /// Resumes the process with SIGCONT.
     void resume() {
         signal("CONT");
     }
@@ -205,7 +203,7 @@ final class ClusterNodeProcess {
     private void awaitTermination() {
         try {
             assertThat(running().waitFor(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS))
-                    .as("node %d ends; it said: %s", id, logTail())
+                    .as("node %d exits; log: %s", id, logTail())
                     .isTrue();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -220,7 +218,7 @@ final class ClusterNodeProcess {
         return process;
     }
 
-    /// Removes all that the node stored, as a new disk would.
+    /// Deletes the data directory, to simulate a replaced disk.
     void wipe() throws IOException {
         try (var paths = Files.walk(dataDir())) {
             for (var path : paths.sorted(Comparator.reverseOrder()).toList()) {
@@ -229,12 +227,12 @@ final class ClusterNodeProcess {
         }
     }
 
-    /// Where the node logs.
+    /// Returns the file that receives the node's standard error.
     Path log() {
         return config.resolveSibling("server.log");
     }
 
-    /// What it logged.
+    /// Returns the contents of [#log], or an empty string if it is not a regular file.
     String logText() {
         try {
             return Files.isRegularFile(log()) ? Files.readString(log()) : "";
@@ -243,7 +241,7 @@ final class ClusterNodeProcess {
         }
     }
 
-    /// The end of it, for a message.
+    /// Returns the end of the log, for failure messages.
     String logTail() {
         var text = logText();
         return text.substring(Math.max(0, text.length() - 4_000));

@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 
-/// Re-sending and deleting records through the console's dialogs.
+/// Tests the console's dialogs for re-sending and deleting records in a real browser.
 @Tag("console")
 @ResourceLock("browser")
 class ConsoleActionsIT {
@@ -178,7 +178,7 @@ class ConsoleActionsIT {
         page.click("Delete 305 records");
         page.awaitText("Deleted 305 records.");
 
-        page.awaitText("1 in all");
+        page.awaitText("1 total");
         assertThat(console.read("old", 1)).extracting(Record::offset).containsExactly(5L);
     }
 }

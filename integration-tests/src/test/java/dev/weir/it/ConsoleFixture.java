@@ -18,7 +18,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/// A cluster whose first node serves the console and metrics, with a client and a browser.
+/// A test cluster whose first node serves the console and metrics, together with a client and a
+/// browser.
 record ConsoleFixture(
         ProcessCluster cluster, WeirClient client, ConsolePage page, int port, int metricsPort)
         implements AutoCloseable {
@@ -56,7 +57,7 @@ record ConsoleFixture(
         }
     }
 
-    /// All records that the partition has now.
+    /// Returns all records that the partition currently has.
     List<Record> read(String topic, int partition) {
         var id = new TopicPartition(topic, partition);
         var records = new ArrayList<Record>();

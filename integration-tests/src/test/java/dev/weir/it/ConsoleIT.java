@@ -38,8 +38,9 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
 
-/// The console's pages in a real browser, on three real nodes with a producer and two groups. With
-/// `-Dconsole.pictures=true` the pictures of `docs/console.md` are taken anew.
+/// Tests the console's pages in a real browser, against three nodes with a producer and two
+/// consumer groups. `-Dconsole.pictures=true` regenerates the screenshots of
+/// `docs/guides/console.md`.
 @Tag("console")
 @ResourceLock("browser")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -62,7 +63,7 @@ class ConsoleIT {
     private static final TreeMap<Integer, Integer> PORTS = new TreeMap<>();
     private static final List<Thread> CLIENT_THREADS = new ArrayList<>();
 
-    /// What a registry answers, by the schema's number.
+    /// The responses of the fake schema registry, by request path.
     private static final Map<String, String> SCHEMAS =
             Map.of(
                     "/schemas/ids/1",
@@ -85,7 +86,7 @@ class ConsoleIT {
     private static ConsolePage page;
     private static volatile boolean isStopped;
 
-    /// Loopback, with a console a node.
+    /// Runs the nodes on the loopback interface, each with its own console.
     private static final ProcessCluster.NodeEnvironment WITH_CONSOLES =
             new ProcessCluster.NodeEnvironment() {
                 @Override
@@ -190,7 +191,7 @@ class ConsoleIT {
 
     private static Path screenshotPath(String name) {
         return Boolean.getBoolean("console.pictures")
-                ? Path.of("../docs/console", name + ".png")
+                ? Path.of("../docs/guides/console", name + ".png")
                 : Path.of("target/console", name + ".png");
     }
 
@@ -198,7 +199,7 @@ class ConsoleIT {
     @Order(1)
     void everyPageIsAccessibleInLightDarkAndPhoneLayouts() {
         browser.open("http://127.0.0.1:" + PORTS.get(1) + "/");
-        page.awaitText("All is well.");
+        page.awaitText("The cluster is healthy.");
         for (var mode : List.of("light", "dark", "phone")) {
             browser.resize(mode.equals("phone") ? 390 : 1280, 800);
             browser.run(
@@ -219,22 +220,22 @@ class ConsoleIT {
     @Order(2)
     void titleShowsNodeFailureWithinTwoSeconds() {
         browser.open("http://127.0.0.1:" + PORTS.get(1) + "/");
-        page.awaitText("All is well.");
+        page.awaitText("The cluster is healthy.");
 
         cluster.node(3).kill();
         long killedNs = System.nanoTime();
         AwaitCondition.until(
-                "the title says so",
-                () -> browser.run("return document.title").contains("needs you"));
+                "the title reports the failure",
+                () -> browser.run("return document.title").contains("requires action"));
 
         assertThat(Duration.ofNanos(System.nanoTime() - killedNs))
                 .isLessThan(Duration.ofSeconds(2));
-        page.awaitText("Node 3 is not heard");
+        page.awaitText("Node 3 is fenced");
         cluster.node(3).start();
         cluster.node(3).awaitReady();
         AwaitCondition.until(
-                "the title says that it is over",
-                () -> browser.run("return document.title").startsWith("All is well"));
+                "the title reports a healthy cluster",
+                () -> browser.run("return document.title").startsWith("Healthy"));
     }
 
     @Test
@@ -244,7 +245,7 @@ class ConsoleIT {
         page.awaitText("refused");
         var first = browser.run("return document.querySelector('.records tbody time').textContent");
         AwaitCondition.until(
-                "newer ones appear",
+                "newer records appear",
                 () ->
                         browser.run(
                                                 "return document.querySelector('.records tbody"
@@ -254,7 +255,7 @@ class ConsoleIT {
         browser.screenshot(screenshotPath("records"));
 
         page.show("topic?name=orders&tab=records&live=off&q=A-7719003");
-        page.awaitText("1 in all");
+        page.awaitText("1 total");
         assertThat(browser.run("return document.querySelector('.records tbody').innerText"))
                 .contains("A-7719003", "9007199254740993");
     }
@@ -263,7 +264,8 @@ class ConsoleIT {
     @Order(3)
     void decodesAvroAndProtobufValuesWithSchemaRegistry() {
         cluster.createTopic(client, "typed", 1);
-        // A zero, the schema's number, then "cust-1" and -9007199254740993 in either form.
+        // Each value is the magic byte 0, the schema id, and then a customer name and
+        // -9007199254740993 in Avro or Protobuf encoding.
         var avro = "0000000001" + "0c" + "637573742d31" + "8180808080808020";
         var protobuf = "0000000002" + "00" + "0a06" + "637573742d32" + "10" + "8180808080808020";
         try (var producer = client.producer(ProducerConfig.DEFAULT)) {
@@ -286,16 +288,16 @@ class ConsoleIT {
     void resetsOffsetsOfEmptyGroupAsPreviewed() {
         var partition = new TopicPartition("payments", 0);
         client.admin().resetOffsets("idle", List.of(partition), StartPosition.LATEST, false);
-        // The cluster status is cached for a second, and does not have the new group before.
+        // The cluster status is cached for a second, so the new group may not be listed at first.
         page.show("groups");
         page.click("idle");
         page.awaitText("Reset offsets");
         page.click("Reset offsets");
-        page.awaitText("records again");
+        page.awaitText("will replay");
         browser.screenshot(screenshotPath("reset"));
-        page.click("Read ");
+        page.click("Replay ");
         AwaitCondition.until(
-                "the offset is the first one",
+                "the committed offset is 0",
                 () ->
                         client.admin().describeGroup("idle").partitions().stream()
                                 .anyMatch(
@@ -326,12 +328,12 @@ class ConsoleIT {
             page.awaitText(name);
             page.click(name);
             AwaitCondition.until(
-                    "the page is that of " + name,
+                    "the page shows group " + name,
                     () ->
                             browser.run("return document.querySelector('h1').textContent")
                                     .equals(name));
             browser.run("location.reload()");
-            page.awaitText("Nobody is in the group now");
+            page.awaitText("The group has no members");
             assertThat(browser.run("return document.querySelector('h1').textContent"))
                     .isEqualTo(name);
         }
@@ -343,7 +345,7 @@ class ConsoleIT {
     void overviewDrawsChartsAfterOneMinute() {
         page.show("overview");
         AwaitCondition.until(
-                "a curve is drawn",
+                "a chart is drawn",
                 () ->
                         browser.run("return String(!!document.querySelector('.chart canvas'))")
                                 .equals("true"));

@@ -32,7 +32,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 
-/// The console in a browser with difficult records, names and filters, and foreign web pages.
+/// Tests the console in a real browser with unusual records, names and filters, and with requests
+/// from other origins.
 @Tag("console")
 @ResourceLock("browser")
 class ConsoleInputsIT {
@@ -73,16 +74,16 @@ class ConsoleInputsIT {
         page.show(records("logs", "needle"));
         page.awaitText("the needle of today");
         page.click("Stop");
-        page.awaitText("Earlier");
+        page.awaitText("Load older");
 
         assertThat(page.text("main"))
                 .contains("the needle of today", "1 found so far")
-                .doesNotContain("Nothing matches");
+                .doesNotContain("No records match");
         page.assertAccessible("search-stopped");
 
         page.click("Export");
-        page.awaitText("Save the file");
-        page.click("Save the file");
+        page.awaitText("Download");
+        page.click("Download");
         AwaitCondition.until(
                 "the export has a match", () -> page.text("dialog").contains("1 found"));
         page.click("Stop and save");
@@ -91,8 +92,8 @@ class ConsoleInputsIT {
         page.click("Close");
 
         page.browser().run("releaseRequests()");
-        page.click("Earlier");
-        page.awaitText("2 in all");
+        page.click("Load older");
+        page.awaitText("2 total");
         assertThat(page.text(".records tbody")).containsSubsequence("today", "older");
     }
 
@@ -116,23 +117,24 @@ class ConsoleInputsIT {
         console.load(records("merged", ""));
         page.captureDownloads();
 
-        page.click("Earlier");
+        page.click("Load older");
         page.awaitText("n600;");
         assertThat(page.text(".records tbody"))
                 .containsSubsequence(newestFirst.subList(0, 100))
                 .doesNotContain("n599;");
 
         page.click("Export");
-        page.click("Save the file");
+        page.click("Download");
         assertThat(page.download()).containsSubsequence(newestFirst).hasLineCount(702);
     }
 
-    /// Opens the only record, and returns the time until its end is in a frame that was painted.
+    /// Produces one record, opens it, and returns the time until a frame with its whole value has
+    /// been painted.
     private static Duration timeToOpen(String topic, String value) {
         console.createTopic(topic, 1);
         console.produce(List.of(ProducerRecord.ofUtf8(topic, value)));
         console.load(records(topic, ""));
-        page.awaitText("1 in all");
+        page.awaitText("1 total");
         var elapsedMs =
                 page.browser()
                         .runAsync(
@@ -196,13 +198,14 @@ class ConsoleInputsIT {
                                 null)));
 
         console.load(records("keys", ""));
-        page.awaitText("2 in all");
+        page.awaitText("2 total");
         assertThat(page.isTrue("document.querySelector('.records td.fill').clientWidth > 400"))
                 .isTrue();
         page.show(records("keys", "") + "&open=0:1");
 
-        page.awaitText("2,001 headers in all");
-        assertThat(page.text(".inside dl")).containsSubsequence("retry", "again", "retry", "again");
+        page.awaitText("2,001 headers in total");
+        assertThat(page.text(".details dl"))
+                .containsSubsequence("retry", "again", "retry", "again");
         page.assertAccessible("long-key");
     }
 
@@ -230,7 +233,7 @@ class ConsoleInputsIT {
         console.produce(records);
 
         console.load(records("previews", ""));
-        page.awaitText("4 in all");
+        page.awaitText("4 total");
 
         assertThat(page.text(".records tbody"))
                 .contains(
@@ -274,7 +277,7 @@ class ConsoleInputsIT {
                 page.awaitText("billing-worker-1");
                 page.assertAccessible("long-members-" + width);
             }
-            assertThat(page.text(".foot")).as("the time zone on a phone").contains("UTC");
+            assertThat(page.text(".footer")).as("the time zone on a phone").contains("UTC");
         } finally {
             members.forEach(Consumer::close);
         }
@@ -303,9 +306,9 @@ class ConsoleInputsIT {
             }
             console.load("overview");
 
-            page.awaitText("2 more groups are behind");
+            page.awaitText("2 more groups are lagging");
             page.awaitText("Member billing-worker-5 (...");
-            assertThat(page.text(".find"))
+            assertThat(page.text(".findings"))
                     .containsSubsequence("late-5 is", "late-4 is", "late-3 is")
                     .doesNotContain("late-2");
             page.assertAccessible("late-groups");
@@ -323,7 +326,7 @@ class ConsoleInputsIT {
                         .runAsync(
                                 """
                                 const arrived = [400, ...Array(20).fill(15)], handled = Array(21).fill(5);
-                                import("./group.js").then(module => arguments[0](String(module.paceCeiling([arrived, handled]))));
+                                import("./group.js").then(module => arguments[0](String(module.rateCeiling([arrived, handled]))));
                                 """);
 
         assertThat(ceiling).isEqualTo("45");
@@ -359,11 +362,11 @@ class ConsoleInputsIT {
                         record("numbers", "huge", "{\"n\":1" + "7".repeat(900_000) + "}")));
 
         console.load(records("numbers", "value.n > 5"));
-        page.awaitText("2 in all");
+        page.awaitText("2 total");
 
         page.show(records("numbers", "/7{1,900}x/"));
         page.awaitText("not searched: 1 record");
-        assertThat(page.text("main")).doesNotContain("Nothing matches");
+        assertThat(page.text("main")).doesNotContain("No records match");
 
         page.show(records("numbers", "/(((a{100}){100}){100}){100}/"));
         page.awaitText("filter is too complex");
@@ -404,14 +407,14 @@ class ConsoleInputsIT {
                                 """,
                                 origin + events);
                 page.browser().run("location = arguments[0]", origin + events);
-                page.awaitText("pages of another origin may not call");
+                page.awaitText("cross-origin requests to this node are not allowed");
             }
         } finally {
             foreign.stop(0);
         }
 
         page.browser().open("http://evil.example:" + console.metricsPort() + "/metrics");
-        page.awaitText("does not know the name evil.example");
+        page.awaitText("the host name evil.example is not allowed");
         page.browser().open("http://127.0.0.1:" + console.metricsPort() + "/metrics");
         page.awaitText("jvm_memory_used_bytes");
     }

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 
-/// The console in a browser while some partitions of a topic have no leader.
+/// Tests the console in a real browser while some partitions of a topic have no leader.
 @Tag("console")
 @ResourceLock("browser")
 class ConsoleOfflinePartitionIT {
@@ -75,7 +75,7 @@ class ConsoleOfflinePartitionIT {
         page.assertAccessible("offline-partitions");
 
         page.click("Export");
-        page.click("Save the file");
+        page.click("Download");
         assertThat(page.download()).hasLineCount(5 + 2);
         page.awaitText("are incomplete in the file");
         page.click("Close");
@@ -84,15 +84,15 @@ class ConsoleOfflinePartitionIT {
         page.enter("dialog input", "copies");
         page.click("Send 5 records");
         page.awaitText("Incomplete: sent 5 records to copies.");
-        assertThat(page.text("dialog")).contains("are left out");
+        assertThat(page.text("dialog")).contains("are excluded");
         page.click("Close");
 
         page.show("group?name=readers");
         page.awaitText("single");
         page.click("Reset offsets");
-        page.awaitText("are left out");
+        page.awaitText("are excluded");
         page.assertAccessible("offline-reset");
-        page.click("Read 1 again");
+        page.click("Replay 1 record");
         AwaitCondition.until(
                 "the offset is reset",
                 () ->

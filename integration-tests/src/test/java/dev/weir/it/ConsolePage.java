@@ -12,7 +12,8 @@ import java.util.List;
 /// Operates the console in a [HeadlessBrowser]. Not thread-safe.
 record ConsolePage(HeadlessBrowser browser) {
 
-    /// Places nodes on loopback, with additional configuration `lines` for node 1.
+    /// Returns an environment that runs nodes on the loopback interface, with `extraConfig` for
+    /// node 1 and the console disabled on the others.
     static ProcessCluster.NodeEnvironment firstNodeWith(String extraConfig) {
         return new ProcessCluster.NodeEnvironment() {
             @Override
@@ -32,7 +33,7 @@ record ConsolePage(HeadlessBrowser browser) {
         };
     }
 
-    /// Loads the console anew at `page`, the part of the address after `#`.
+    /// Reloads the console at `page`, the part of the URL after `#`.
     void load(int port, String page) {
         browser.open("about:blank");
         browser.open("http://127.0.0.1:" + port + "/#" + page);
@@ -42,7 +43,8 @@ record ConsolePage(HeadlessBrowser browser) {
         browser.run("location.hash = arguments[0]", "#" + page);
     }
 
-    /// The rendered text of the first element that matches; empty if there is none.
+    /// Returns the rendered text of the first element that matches, or an empty string if there is
+    /// none.
     String text(String selector) {
         return browser.run(
                 "return document.querySelector(arguments[0])?.innerText ?? ''", selector);
@@ -56,7 +58,7 @@ record ConsolePage(HeadlessBrowser browser) {
     void awaitText(String text) {
         try {
             AwaitCondition.until(
-                    "the page says: " + text,
+                    "the page shows: " + text,
                     () -> isTrue("document.body.innerText.includes(arguments[0])", text));
         } catch (AssertionError e) {
             throw new AssertionError("missing: " + text + "\n" + text("body") + browser.log(), e);
@@ -75,13 +77,14 @@ record ConsolePage(HeadlessBrowser browser) {
                 return String(!!found);
                 """;
         AwaitCondition.until(
-                "there is " + text, () -> Boolean.parseBoolean(browser.run(script, text)));
+                "a button or link starts with " + text,
+                () -> Boolean.parseBoolean(browser.run(script, text)));
     }
 
     /// Sets the value of an input or a select, as soon as there is one.
     void enter(String selector, String value) {
         AwaitCondition.until(
-                "there is " + selector,
+                "an element matches " + selector,
                 () -> isTrue("document.querySelector(arguments[0])", selector));
         browser.run(
                 """
@@ -154,7 +157,7 @@ record ConsolePage(HeadlessBrowser browser) {
 
     private static String axe() {
         try (var in = ConsolePage.class.getResourceAsStream("/axe.min.js")) {
-            assertThat(in).as("axe-core, which the profile `console` brings").isNotNull();
+            assertThat(in).as("axe-core, which the Maven profile `console` provides").isNotNull();
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -22,7 +22,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// `weir consume --group`.
+/// Tests `weir consume --group` against a real node: where it starts, what it commits, and how
+/// members share a topic.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ConsumeGroupCommandIT {
 
@@ -148,7 +149,7 @@ class ConsumeGroupCommandIT {
                 .toList();
     }
 
-    /// Produces the numbers from one, inclusive, to another, exclusive.
+    /// Produces the numbers `from` (inclusive) to `to` (exclusive) as lines, and returns them.
     private List<String> produce(String topic, int from, int to) {
         var lines = IntStream.range(from, to).mapToObj(String::valueOf).toList();
         var text = lines.stream().collect(Collectors.joining("\n", "", "\n"));

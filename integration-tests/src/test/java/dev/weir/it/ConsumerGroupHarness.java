@@ -21,8 +21,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/// Members of one group, a thread each, and what must hold between them: whoever takes a partition
-/// over begins at or after what was acknowledged as committed.
+/// Runs the members of one consumer group, each on its own thread, and checks two invariants: a
+/// partition has at most one live owner, and a new owner starts at or after the last acknowledged
+/// commit.
 final class ConsumerGroupHarness implements AutoCloseable {
 
     private final ConnectionConfig connection;
@@ -30,13 +31,13 @@ final class ConsumerGroupHarness implements AutoCloseable {
     private final String topic;
     private final List<Member> members = new ArrayList<>();
 
-    /// Values that were read, over all members.
+    /// The values that any member has read.
     private final Set<String> seen = ConcurrentHashMap.newKeySet();
 
     /// The highest offset of each partition whose commit was acknowledged.
     private final Map<TopicPartition, Long> committed = new ConcurrentHashMap<>();
 
-    /// Who reads what, by all that members were told.
+    /// The owner of each partition, according to the members' rebalance callbacks.
     private final Map<TopicPartition, Member> readers = new ConcurrentHashMap<>();
 
     private final Queue<String> violations = new ConcurrentLinkedQueue<>();
@@ -57,7 +58,7 @@ final class ConsumerGroupHarness implements AutoCloseable {
         return seen;
     }
 
-    /// Partitions with a reader.
+    /// Returns the number of partitions that have an owner.
     int owned() {
         return readers.size();
     }
@@ -75,7 +76,7 @@ final class ConsumerGroupHarness implements AutoCloseable {
         List.copyOf(members).forEach(Member::leave);
     }
 
-    /// One member.
+    /// A group member with its own client and polling thread.
     final class Member implements ConsumerRebalanceListener {
 
         private final WeirClient client = WeirClient.connect(connection);
@@ -130,7 +131,7 @@ final class ConsumerGroupHarness implements AutoCloseable {
                 expected.put(partition, committed.getOrDefault(partition, 0L));
                 var other = readers.put(partition, this);
                 if (other != null && other != this && !other.isDead) {
-                    violations.add(partition + " has two readers");
+                    violations.add(partition + " has two owners");
                 }
             }
         }
@@ -145,14 +146,14 @@ final class ConsumerGroupHarness implements AutoCloseable {
             partitions.forEach(partition -> readers.remove(partition, this));
         }
 
-        /// Goes without a word, as a killed process does.
+        /// Disconnects without leaving the group, as a killed process does.
         void crash() {
             isDead = true;
             members.remove(this);
             client.close();
         }
 
-        /// Goes in order.
+        /// Leaves the group gracefully and waits for the polling thread to exit.
         void leave() {
             isStopping = true;
             members.remove(this);

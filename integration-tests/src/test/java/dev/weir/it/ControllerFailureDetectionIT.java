@@ -15,10 +15,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Map;
 
-/// A controller whose process ends is followed at once: its broken connection is the sign.
+/// Tests that a new controller is elected as soon as the active controller's process exits. The
+/// voters must detect the broken connection, because their election timeout is too long to fire.
 class ControllerFailureDetectionIT {
 
-    /// Far above what the test waits: no timer can do it.
+    /// Longer than [#TIMEOUT], so the election timer cannot make the tests pass.
     private static final String LONG_ELECTION_TIMEOUT = "quorum.election.timeout.ms=60000";
 
     private static final Duration TIMEOUT = Duration.ofSeconds(40);
@@ -27,8 +28,8 @@ class ControllerFailureDetectionIT {
     void electsNewControllerBeforeElectionTimeout(@TempDir Path directory) throws IOException {
         try (var cluster = ProcessCluster.start(directory, 3);
                 var client = cluster.connect()) {
-            // Given followers that would wait for long. They join a leader: a first election with
-            // such a timer might take as long.
+            // Given followers with a long election timeout. It is set only after a leader exists,
+            // because the first election could otherwise take that long.
             int oldController = restartFollowersWithLongTimer(cluster, client);
 
             try (var _ = VerifiableWorkload.startInBackground(cluster, client)) {
@@ -72,11 +73,12 @@ class ControllerFailureDetectionIT {
     private static long earlyElections(ProcessCluster cluster) {
         return cluster.nodes().stream()
                 .flatMap(node -> node.logText().lines())
-                .filter(line -> line.contains("is gone: this voter stands for election"))
+                .filter(line -> line.contains("has exited; starting an election"))
                 .count();
     }
 
-    /// Returns the controller, which may change between the restarts on a busy machine.
+    /// Restarts each follower with the long election timeout. Returns the active controller, which
+    /// may change between the restarts on a busy machine.
     private static int restartFollowersWithLongTimer(ProcessCluster cluster, WeirClient client)
             throws IOException {
         var remaining = new ArrayList<>(cluster.nodes());

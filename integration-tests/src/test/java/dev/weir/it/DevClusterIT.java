@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.StreamSupport;
 
+/// Tests a three-node `weir dev` cluster through a node failure and a restart.
 class DevClusterIT {
 
     private static final int EXIT_TIMEOUT_SECONDS = 60;
@@ -46,25 +47,25 @@ class DevClusterIT {
                     .assertSucceeded();
             assertThat(replicas(bootstrap)).isEqualTo(3);
 
-            // When a node dies
+            // When a node is killed
             var victim = node(ready, 2);
             var process = ProcessHandle.of(victim.get("pid").getAsLong()).orElseThrow();
             process.destroyForcibly();
             process.onExit().get(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
 
-            // Then the others serve, and dev says how to start it
+            // Then the other nodes keep serving, and `weir dev` prints how to restart the node
             assertThat(consume(bootstrap)).isEqualTo("one\ntwo\n");
             assertThat(stop(dev)).isZero();
             assertThat(new String(err.join(), UTF_8))
                     .contains(
                             "node 3",
-                            "ended with code",
+                            "exited with code",
                             "weir server --config " + victim.get("config").getAsString());
         } finally {
             dev.toHandle().destroyForcibly();
         }
 
-        // And the directory starts again with its ports and its data
+        // And a restart in the same directory keeps the ports and the data
         var restarted = start();
         var restartedErr = CliRunner.read(restarted.getErrorStream());
         try {
@@ -124,7 +125,7 @@ class DevClusterIT {
     }
 
     private static int stop(Process dev) throws InterruptedException {
-        // Not Process.destroy, which closes the streams as well.
+        // Process.destroy would also close the process's streams.
         dev.toHandle().destroy();
         assertThat(dev.waitFor(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS)).as("dev stops").isTrue();
         return dev.exitValue();

@@ -18,7 +18,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/// A one-node cluster of `weir dev`, and its node when it was killed and started again by hand.
+/// Runs a single-node `weir dev` cluster for a test. The node can be killed and then restarted with
+/// `weir server`.
 final class DevNodeProcess implements AutoCloseable {
 
     private static final int EXIT_TIMEOUT_SECONDS = 40;
@@ -34,12 +35,12 @@ final class DevNodeProcess implements AutoCloseable {
         this.devErr = devErr;
     }
 
-    /// Starts a cluster on free ports, or one that the directory has from before.
+    /// Starts a new cluster on free ports, or restarts the one that exists in `directory`.
     static DevNodeProcess start(Path directory) {
         return start(directory, Map.of());
     }
 
-    /// The same with other variables in its environment.
+    /// Starts a cluster with additional environment variables.
     static DevNodeProcess start(Path directory, Map<String, String> environment) {
         var builder =
                 CliRunner.builder(
@@ -58,7 +59,7 @@ final class DevNodeProcess implements AutoCloseable {
         }
     }
 
-    /// The line that scripts rely on.
+    /// Returns the JSON line that `weir dev` prints when the cluster is ready.
     JsonObject ready() {
         return ready;
     }
@@ -88,12 +89,12 @@ final class DevNodeProcess implements AutoCloseable {
         return runWithInput(new byte[0], arguments);
     }
 
-    /// Runs a client command against this cluster.
+    /// Runs a client command against this cluster, with `input` as its standard input.
     CliRunner.Result runWithInput(byte[] input, String... arguments) {
         return CliRunner.runWithInput(input, withBootstrap(arguments));
     }
 
-    /// The arguments with this cluster's address.
+    /// Returns `arguments` followed by `--bootstrap` and this cluster's address.
     String[] withBootstrap(String... arguments) {
         var all = new ArrayList<>(List.of(arguments));
         all.add("--bootstrap");
@@ -101,7 +102,7 @@ final class DevNodeProcess implements AutoCloseable {
         return all.toArray(String[]::new);
     }
 
-    /// kill -9 of the node; `dev` stays.
+    /// Kills the node with SIGKILL. `weir dev` keeps running.
     void killNode() {
         kill(ProcessHandle.of(nodePid()).orElseThrow());
     }
@@ -114,16 +115,17 @@ final class DevNodeProcess implements AutoCloseable {
         try {
             var line = new BufferedReader(process.inputReader(UTF_8)).readLine();
             if (line == null) {
-                throw new AssertionError("did not start: " + new String(err.join(), UTF_8));
+                throw new AssertionError(
+                        "the node did not restart: " + new String(err.join(), UTF_8));
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    /// SIGTERM to `dev` (and to a node started by hand), and waits.
+    /// Sends SIGTERM to the restarted node, if any, and to `weir dev`, and waits for them to exit.
     ///
-    /// @return the exit code of `dev`
+    /// @return the exit code of `weir dev`
     int stop() throws InterruptedException {
         var process = restarted;
         if (process != null) {
@@ -132,7 +134,7 @@ final class DevNodeProcess implements AutoCloseable {
                 throw new AssertionError("the node did not stop");
             }
         }
-        // Not Process.destroy, which closes the streams as well.
+        // Process.destroy would also close the process's streams.
         dev.toHandle().destroy();
         if (!dev.waitFor(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             throw new AssertionError("dev did not stop: " + new String(devErr.join(), UTF_8));
@@ -140,7 +142,7 @@ final class DevNodeProcess implements AutoCloseable {
         return dev.exitValue();
     }
 
-    /// What `dev` said to people; complete once it has ended.
+    /// Returns the standard error of `weir dev`. Blocks until it has exited.
     String devErr() {
         return new String(devErr.join(), UTF_8);
     }

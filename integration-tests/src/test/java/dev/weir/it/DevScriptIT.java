@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// `./weir-dev`, with which one looks at a change.
+/// Tests that `./weir-dev` compiles changed source files and runs the result without a Maven build.
 @Tag("long")
 class DevScriptIT {
 
@@ -21,7 +21,7 @@ class DevScriptIT {
 
     @Test
     void compilesAndRunsChangedSourceFiles() throws IOException {
-        // Given the sources of the build, older than it, in a tree of their own
+        // Given a copy of the build output and of its sources, which are older than the output
         Files.createDirectories(directory.resolve("broker-node/target"));
         copy("broker-node/target/weir.jar", "broker-node/target");
         copy("broker-node/target/lib", "broker-node/target");
@@ -33,11 +33,13 @@ class DevScriptIT {
         // When
         var changed = directory.resolve("broker-node/src/main/java/dev/weir/cli/ProtoCommand.java");
         var text = Files.readString(changed);
-        Files.writeString(changed, text.replace("Made if it is not there.", "Seen at once."));
+        Files.writeString(
+                changed,
+                text.replace("The output directory, created if necessary.", "Edited help text."));
 
         // Then
-        assertThat(run()).containsPattern("compiling [23] files").contains("Seen at once.");
-        assertThat(run()).doesNotContain("compiling").contains("Seen at once.");
+        assertThat(run()).containsPattern("compiling [23] files").contains("Edited help text.");
+        assertThat(run()).doesNotContain("compiling").contains("Edited help text.");
     }
 
     private String run() {

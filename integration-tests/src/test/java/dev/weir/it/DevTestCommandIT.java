@@ -15,7 +15,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
 
-/// Runs `./weir-dev test` in a tree that has the project's POMs and a few sources of its own.
+/// Tests `./weir-dev test` in a temporary tree that has the project's POMs and a few sample
+/// sources.
 @Tag("long")
 class DevTestCommandIT {
 
@@ -68,7 +69,8 @@ class DevTestCommandIT {
         writeLimits(2, 1);
         assertThat(test("LimitsTest#constant", 1)).contains("compiling 1 test file of log-engine");
 
-        // A deleted class is gone, and the error is reported until it is fixed.
+        // The class file of a deleted source is removed, and the error is reported until it is
+        // fixed.
         Files.delete(tree.resolve(LIMITS));
         assertThat(test("LimitsTest", 1)).contains("compilation of log-engine failed");
         assertThat(test("LimitsTest", 1)).contains("compilation of log-engine failed");

@@ -35,8 +35,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
-/// The disks of all three nodes change bits of what lies still, never those of all copies of a
-/// record, while clients read and write.
+/// Flips bits in sealed segments on all three nodes while clients read and write, and checks that
+/// corrupt records are never served and that every replica is repaired. One replica of each
+/// partition is left intact.
 @Tag("faults")
 class DiskCorruptionIT {
 
@@ -65,7 +66,7 @@ class DiskCorruptionIT {
                 }
             };
 
-    /// A sealed segment and what it has to hold.
+    /// A sealed segment file and its correct contents.
     private record SealedSegment(int node, int partition, Path path, ByteBuffer bytes) {}
 
     @Test
@@ -92,14 +93,16 @@ class DiskCorruptionIT {
                 }
                 var lastNs = System.nanoTime();
                 AwaitCondition.until(
-                        "whole copies", () -> all.stream().allMatch(DiskCorruptionIT::isIntact));
+                        "all segments are repaired",
+                        () -> all.stream().allMatch(DiskCorruptionIT::isIntact));
                 var elapsedMs = (System.nanoTime() - lastNs) / 1_000_000;
                 var before = rounds.get();
                 AwaitCondition.until(
-                        "a whole read", () -> rounds.get() > before + 1 || !errors.isEmpty());
+                        "a complete read after the repair",
+                        () -> rounds.get() > before + 1 || !errors.isEmpty());
                 load.stopAndVerify();
                 System.out.printf(
-                        "%d flipped bits in %d segments, whole after %d ms, read %d times%n",
+                        "%d flipped bits in %d segments, repaired after %d ms, read %d times%n",
                         FLIPS, all.size(), elapsedMs, rounds.get());
                 assertThat(elapsedMs).isLessThan(MAX_REPAIR_TIME.toMillis());
             } finally {
@@ -132,7 +135,8 @@ class DiskCorruptionIT {
         }
     }
 
-    /// Of each partition two nodes' copies: the third one stays as it is.
+    /// Returns the sealed segments of two replicas of each partition. The third replica stays
+    /// intact.
     private static List<SealedSegment> sealedSegments(ProcessCluster cluster, WeirClient client)
             throws IOException {
         var topic =
@@ -152,7 +156,7 @@ class DiskCorruptionIT {
                     files.filter(file -> file.toString().endsWith(".log"))
                             .forEach(file -> segments.put(file.getFileName().toString(), file));
                 }
-                segments.pollLastEntry(); // It takes appends.
+                segments.pollLastEntry(); // The active segment.
                 for (var path : segments.values()) {
                     all.add(new SealedSegment(node.id(), partition, path, read(path)));
                 }
@@ -165,7 +169,8 @@ class DiskCorruptionIT {
         return read(segment.path()).equals(segment.bytes());
     }
 
-    /// Without the zeros behind the batches, which go when the node comes to it.
+    /// Reads a segment without its trailing preallocated zeros, which the node may trim at any
+    /// time.
     private static ByteBuffer read(Path path) {
         try {
             var bytes = Files.readAllBytes(path);
@@ -205,7 +210,10 @@ class DiskCorruptionIT {
                         var partition = fetched.partition().partition();
                         var number = fetched.record().value().getInt(0);
                         if (number != next[partition]++) {
-                            errors.add(fetched.partition() + " gave " + number);
+                            errors.add(
+                                    fetched.partition()
+                                            + " returned unexpected record number "
+                                            + number);
                             return;
                         }
                         remaining--;

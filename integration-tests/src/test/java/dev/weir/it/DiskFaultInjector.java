@@ -15,22 +15,23 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Nodes whose calls at files fail or hang when a test says so, by a library that is loaded into
-/// them: `faulty_disk.c`. Needs a C compiler as `cc`, and fails without.
+/// Makes the file system calls of nodes fail, hang or slow down on demand, by loading
+/// `faulty_disk.c` into them with `LD_PRELOAD`. Requires a C compiler named `cc`, and fails the
+/// test if there is none.
 ///
-/// **Threading:** one thread.
+/// Not thread-safe.
 final class DiskFaultInjector implements ProcessCluster.NodeEnvironment {
 
     private static final int PAGE_BYTES = 4096;
     private static final int HITS_OFFSET = 4088;
 
-    /// What goes wrong.
+    /// A fault to inject.
     ///
-    /// @param calls names of calls, with commas between; `write` is every call that writes
-    /// @param error an errno by its name, `SHORT` for writes that write half, `HANG`, or `SLOW` for
+    /// @param calls comma-separated names of system calls; `write` covers all of its variants
+    /// @param error an errno name, `SHORT` to write only half of the bytes, `HANG`, or `SLOW` for
     ///   0.7 s per call, one call at a time
-    /// @param times how often; 0 for always
-    /// @param files a pattern for whole paths, whose `*` matches slashes too
+    /// @param times how many calls are affected; 0 for all
+    /// @param files a glob for absolute paths, in which `*` also matches slashes
     record Fault(String calls, String error, int times, String files) {}
 
     private final Path library;
@@ -41,7 +42,7 @@ final class DiskFaultInjector implements ProcessCluster.NodeEnvironment {
         this.library = library;
     }
 
-    /// Compiles the library.
+    /// Compiles the library and creates a control file for each of the nodes 1 to `nodes`.
     static DiskFaultInjector compile(Path directory, int nodes) {
         var source = Path.of("src/test/resources/faulty_disk.c").toAbsolutePath().toString();
         var library = directory.resolve("faulty_disk.so");
@@ -88,7 +89,7 @@ final class DiskFaultInjector implements ProcessCluster.NodeEnvironment {
         return "";
     }
 
-    /// From now on a node's calls fail.
+    /// Activates a fault on a node, replacing any previous one.
     void inject(int node, Fault fault) {
         clear(node);
         var page = pages.get(node);
@@ -99,13 +100,13 @@ final class DiskFaultInjector implements ProcessCluster.NodeEnvironment {
         page.put(0, (byte) '1');
     }
 
-    /// No call fails any more, and what hung goes on.
+    /// Removes the node's fault. Calls that were hanging continue.
     void clear(int node) {
         pages.get(node).put(0, (byte) 0);
         pages.get(node).force();
     }
 
-    /// How many calls met the last fault.
+    /// Returns how many calls the node's most recent fault has affected.
     long hits(int node) {
         return pages.get(node).getLong(HITS_OFFSET);
     }

@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// What `./mvnw package` leaves in `packaging/target/dist` for others to download.
+/// Tests the release artifacts that `./mvnw package` writes to `packaging/target/dist`.
 class DistributionIT {
 
     private static final Path DIST = Path.of("../packaging/target/dist").toAbsolutePath();

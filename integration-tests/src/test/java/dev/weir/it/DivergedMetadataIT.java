@@ -34,9 +34,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Node 1 loses everything that it wrote while node 3 was down, as a disk does that ignores
+/// Tests recovery from diverged metadata logs, following "Metadata logs have diverged" in
+/// docs/guides/runbook.md.
+///
+/// Node 1 loses everything that it wrote while node 3 was down, as it would on a disk that ignores
 /// flushes. Nodes 1 and 3 then form a majority and start a second history, and node 2 returns with
-/// the first. The tests follow "Metadata logs have diverged" in docs/runbook.md.
+/// the first.
 @Tag("faults")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class DivergedMetadataIT {
@@ -63,7 +66,7 @@ class DivergedMetadataIT {
             copy(first.dataDir(), flushed);
             first.resume();
             produce(client, "old", LOST);
-            AwaitCondition.until("topic new", () -> tryCreateTopic("new"));
+            AwaitCondition.until("topic 'new' is created", () -> tryCreateTopic("new"));
             produce(client, "new", LOST);
         }
         first.kill();
@@ -78,9 +81,9 @@ class DivergedMetadataIT {
         cluster.node(2).start();
 
         AwaitCondition.until(
-                "health names the divergence", () -> health().contains("have diverged"));
+                "health reports the divergence", () -> health().contains("have diverged"));
         AwaitCondition.until(
-                "node 2 says what differs",
+                "node 2 logs the differences",
                 () -> cluster.node(2).logText().contains("Topics only on node 2: new"));
         assertThat(health()).contains("unhealthy", "METADATA_DIVERGED");
         assertThat(cluster.run("cluster", "health").exitCode()).isNotZero();
@@ -108,7 +111,8 @@ class DivergedMetadataIT {
             assertThat(read(client, "old", 200)).isEqualTo(concat(BEFORE, LOST));
             assertThat(read(client, "new", 100)).isEqualTo(LOST);
         }
-        AwaitCondition.until("the divergence is over", () -> !health().contains("have diverged"));
+        AwaitCondition.until(
+                "the divergence is resolved", () -> !health().contains("have diverged"));
     }
 
     @Test
@@ -136,7 +140,7 @@ class DivergedMetadataIT {
         cluster.nodes().forEach(ClusterNodeProcess::start);
 
         AwaitCondition.until(
-                "health names the cause", () -> health().contains("no voter has a metadata"));
+                "health reports the cause", () -> health().contains("no voter has a metadata"));
 
         cluster.node(2).kill();
         discard(2).assertSucceeded();
@@ -193,8 +197,8 @@ class DivergedMetadataIT {
         return new String(result.out(), UTF_8) + result.err();
     }
 
-    /// Returns a hash of each segment of a partition, and of the metadata log without its unused
-    /// space, which a start may cut.
+    /// Returns a hash of each partition segment and metadata log file. Trailing zeros are excluded,
+    /// because a node may trim preallocated space at startup.
     private static Map<Path, Integer> logFiles(ClusterNodeProcess node) throws IOException {
         var hashes = new TreeMap<Path, Integer>();
         try (var paths = Files.walk(node.dataDir())) {

@@ -15,8 +15,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
-/// Nodes that know each other by name elect a controller while the name service is down. Each node
-/// sees a hosts file and a `resolv.conf` of the test, in a mount namespace.
+/// Tests that voters that address each other by host name can elect a controller while DNS is down.
+/// Each node runs in a mount namespace with the test's hosts file and `resolv.conf`.
 @Tag("faults")
 class DnsOutageIT {
 

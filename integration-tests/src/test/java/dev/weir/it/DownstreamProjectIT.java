@@ -18,13 +18,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/// Projects that are not part of this build, with the files that `docs/clients.md` begins with.
+/// Builds and runs the first example of `docs/guides/clients.md` as separate Maven projects, with
+/// and without Spring Boot.
 @Tag("long")
 class DownstreamProjectIT {
 
     private static final Path ROOT = Path.of("..");
 
-    /// What a program that depends on the client has of this build.
+    /// The modules that an application needs in order to use the client.
     private static final List<String> MODULES = List.of("api-proto", "record-format", "client");
 
     private static final String SPRING_BOOT =
@@ -64,7 +65,7 @@ class DownstreamProjectIT {
 
     @Test
     void documentedExampleRunsStandaloneAndUnderSpringBoot() throws Exception {
-        var page = Files.readString(ROOT.resolve("docs/clients.md"));
+        var page = Files.readString(ROOT.resolve("docs/guides/clients.md"));
         var pom = codeBlock(page, "xml");
         var program = codeBlock(page, "java");
         try (var node = DevNodeProcess.start(directory.resolve("node"))) {
@@ -85,7 +86,7 @@ class DownstreamProjectIT {
             var output = result.outText();
 
             assertThat(result.exitCode()).as(output).isZero();
-            // Some installations of Maven colour even an empty line.
+            // Some Maven installations print color codes even on an empty line.
             assertThat(output.replaceAll("\u001b\\[\\d*m", "").lines())
                     .filteredOn(line -> line.contains("stored at") || line.contains("ordered"))
                     .containsExactly(
@@ -96,7 +97,7 @@ class DownstreamProjectIT {
         }
     }
 
-    /// Compiles and runs, with plugins that this build has too.
+    /// Compiles and runs the projects, with the same plugin versions as this build.
     private CliRunner.Result maven(String... arguments) throws IOException {
         var command =
                 new ArrayList<>(
@@ -121,8 +122,9 @@ class DownstreamProjectIT {
         return WeirBinary.await(builder.redirectErrorStream(true).start());
     }
 
-    /// A repository that has all that the user's has, and Weir as `install` would put it there: the
-    /// user's stays without it.
+    /// Creates a local Maven repository that links to the contents of the user's repository and
+    /// contains Weir as `mvn install` would write it. Weir is not installed in the user's
+    /// repository.
     private Path repository() throws IOException {
         var userRepository =
                 Path.of(
@@ -145,7 +147,7 @@ class DownstreamProjectIT {
         return repository;
     }
 
-    /// @return where the artifact's files are
+    /// Copies a module's POM into the repository and returns the artifact's directory.
     private static Path install(Path dev, String artifact, Path module) throws IOException {
         var files = dev.resolve("weir").resolve(artifact).resolve(version());
         Files.createDirectories(files);
@@ -181,7 +183,7 @@ class DownstreamProjectIT {
         return firstMatch(pattern, Files.readString(ROOT.resolve("pom.xml")));
     }
 
-    /// The first block of a language on a page.
+    /// Returns the first code block in `language` on a Markdown page.
     private static String codeBlock(String page, String language) {
         return firstMatch("(?s)```" + language + "\n(.*?)```", page);
     }

@@ -15,14 +15,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
-/// A program of `examples/`, running.
+/// Runs one of the applications in `examples/` as a child process and collects its output.
 ///
-/// **Threading:** one thread; another one collects what the program prints.
+/// Not thread-safe. A background thread reads the output.
 final class ExampleProcess implements AutoCloseable {
 
     private static final int EXIT_TIMEOUT_SECONDS = 180;
 
-    /// What the program is written in.
+    /// The language of an example, with the command that runs it.
     enum Language {
         JAVA(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -70,35 +70,36 @@ final class ExampleProcess implements AutoCloseable {
                         });
     }
 
-    /// Gives it lines to read; does not wait.
+    /// Writes lines to the process's standard input. Does not wait for them to be processed.
     void write(List<String> lines) {
         var text = (String.join("\n", lines) + "\n").getBytes(UTF_8);
         CliRunner.write(process.getOutputStream(), text, 0, text.length);
     }
 
-    /// Lets it read the end of its input, and waits until it has succeeded.
+    /// Closes standard input, waits for the process to exit, and asserts that it succeeded.
     void finish() {
         CliRunner.close(process.getOutputStream());
         awaitExit();
         assertThat(process.exitValue()).isZero();
     }
 
-    /// Each line that it printed, where it was first.
+    /// Returns the distinct lines printed so far, in order of first occurrence.
     List<String> printed() {
         synchronized (printed) {
             return List.copyOf(printed);
         }
     }
 
-    /// Waits until it has printed so many different lines.
+    /// Waits until the process has printed at least this many distinct lines.
     void awaitPrinted(int lines) {
-        AwaitCondition.until(lines + " lines of an example", () -> printed().size() >= lines);
+        AwaitCondition.until(
+                "the example prints " + lines + " lines", () -> printed().size() >= lines);
     }
 
-    /// SIGTERM, and waits.
+    /// Sends SIGTERM and waits for the process to exit.
     @Override
     public void close() {
-        // Not Process.destroy, which closes the streams as well.
+        // Process.destroy would also close the process's streams.
         process.toHandle().destroy();
         awaitExit();
     }

@@ -27,7 +27,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// The programs of `examples/`, which have generated stubs and nothing else, while nodes die.
+/// Runs the applications in `examples/`, which use only generated gRPC stubs, against real nodes,
+/// with node failures and large records.
 @Order(1)
 class ExamplesIT {
 
@@ -60,7 +61,7 @@ class ExamplesIT {
                     var consumer = consumer(language, nodes);
                     var producer = producer(language, nodes)) {
 
-                // When nodes die in the middle of the work
+                // When the leader and then the group coordinator are killed during processing
                 producer.write(orders.subList(0, 200));
                 consumer.awaitPrinted(40);
                 var leader = cluster.leader(client, TOPIC, 0);
@@ -72,7 +73,7 @@ class ExamplesIT {
                 consumer.awaitPrinted(240);
                 cluster.node(describeGroup(cluster).getCoordinator()).kill();
 
-                // Then every order is acknowledged, and consumed
+                // Then every order is acknowledged and consumed
                 producer.finish();
                 consumer.awaitPrinted(orders.size());
                 assertThat(byCustomer(consumer.printed())).isEqualTo(byCustomer(orders));
@@ -95,8 +96,8 @@ class ExamplesIT {
         assertHandlesRecordsOfAnySize(language);
     }
 
-    /// gRPC's libraries take messages of 4 MiB unless they are told otherwise, and no example
-    /// tells.
+    /// By default, gRPC libraries accept messages of at most 4 MiB, and no example raises that
+    /// limit.
     private void assertHandlesRecordsOfAnySize(Language language) {
         try (var cluster = ProcessCluster.start(directory, 1);
                 var client = cluster.connect()) {
@@ -114,12 +115,15 @@ class ExamplesIT {
             }
             try (var consumer = consumer(language, cluster.bootstrap())) {
                 consumer.awaitPrinted(orders.size());
-                assertThat(consumer.printed().equals(orders)).as("printed is written").isTrue();
+                assertThat(consumer.printed().equals(orders))
+                        .as("the consumed orders equal the produced ones")
+                        .isTrue();
             }
         }
     }
 
-    /// Orders that differ in their first letter, or in the number that they begin with.
+    /// Returns `count` orders of `sizeBytes` bytes, each with a distinct first letter or leading
+    /// number.
     private static List<String> ordersOfSize(int sizeBytes, int count) {
         return IntStream.range(0, count)
                 .mapToObj(i -> sizeBytes == 1 ? Character.toString('a' + i) : i + " ")
@@ -146,12 +150,12 @@ class ExamplesIT {
                 producer.write(orders);
                 consumer.awaitPrinted(100);
 
-                // When only node 1 is left to them, and a leader dies
+                // When the examples can reach only node 1, and a leader is killed
                 network.dropBoth(NamespaceNetwork.CLIENT, 2);
                 network.dropBoth(NamespaceNetwork.CLIENT, 3);
                 cluster.node(3).kill();
 
-                // Then they go on
+                // Then they keep producing and consuming
                 producer.finish();
                 consumer.awaitPrinted(orders.size());
                 assertThat(byCustomer(consumer.printed())).isEqualTo(byCustomer(orders));
@@ -161,7 +165,7 @@ class ExamplesIT {
         }
     }
 
-    /// A second run of the group gets what is new, and nothing else.
+    /// Asserts that a second run of the group receives only the new orders.
     private static void assertResumesFromCommittedOffsets(Language language, String nodes) {
         var orders = orders(1_000, 1_100);
         try (var consumer = consumer(language, nodes);
@@ -181,21 +185,21 @@ class ExamplesIT {
         return ExampleProcess.start(language, "consume", nodes, TOPIC, GROUP);
     }
 
-    /// The orders of a range of numbers, the customer first.
+    /// Returns the orders `from` (inclusive) to `to` (exclusive). Each starts with its customer.
     private static List<String> orders(int from, int to) {
         return IntStream.range(from, to)
                 .mapToObj(number -> "customer%d order %d".formatted(number % CUSTOMERS, number))
                 .toList();
     }
 
-    /// Orders of one customer stay in order, and others do not matter to them.
+    /// Groups orders by customer, because ordering is guaranteed only per customer.
     private static Map<String, List<String>> byCustomer(List<String> orders) {
         return orders.stream().collect(Collectors.groupingBy(order -> order.split(" ", 2)[0]));
     }
 
     private static void awaitCommitted(ProcessCluster cluster) {
         AwaitCondition.until(
-                "all is committed",
+                "all offsets are committed",
                 () -> {
                     try {
                         return describeGroup(cluster).getPartitionsList().stream()
@@ -206,7 +210,7 @@ class ExamplesIT {
                                                         : each.hasHighWatermark()
                                                                 && each.getHighWatermark() == 0);
                     } catch (StatusRuntimeException e) {
-                        // Its coordinator may be on the way to another node.
+                        // The group coordinator may be moving to another node.
                         return false;
                     }
                 });

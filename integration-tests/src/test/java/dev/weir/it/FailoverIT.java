@@ -18,8 +18,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 
-/// Three nodes under load, and what can happen to a process. Each test leaves the cluster healthy;
-/// each has topics of its own.
+/// Kills, pauses and restarts the nodes of a three-node cluster under load, and checks that no
+/// record is lost. The tests share the cluster: each uses its own topics and leaves the cluster
+/// healthy.
 @Order(1)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class FailoverIT {
@@ -162,9 +163,11 @@ class FailoverIT {
         }
     }
 
-    /// Two clients: one dials leaders, the other one knows a node that stays and dials no other.
+    /// Starts a workload with two clients. One connects directly to leaders; the other sends all
+    /// requests through a node that does not fail.
     ///
-    /// @param failingNode who will fail; 0: every node
+    /// @param failingNode the node that will fail, or 0 if all will; the second client then uses
+    ///   any node
     private VerifiableWorkload load(String topic, int partitions, int failingNode) {
         var survivor =
                 cluster.nodes().stream()

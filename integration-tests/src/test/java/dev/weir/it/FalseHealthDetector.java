@@ -11,13 +11,13 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/// Decides whether one node reports green health during an outage that is older than
-/// [#GRACE_PERIOD].
+/// Detects a node that reports the cluster as healthy ("green") although writes or reads have been
+/// failing for longer than [#GRACE_PERIOD].
 ///
 /// A green sample alone proves nothing: the cluster may have recovered while the clients are still
-/// backing off, or the clients may be cut off. It is therefore followed by a probe, one write or
-/// read through the same node. A violation is a failed probe between two consecutive green samples,
-/// all within the same outage. Not thread-safe.
+/// backing off, or the clients may be partitioned from it. It is therefore followed by a probe, one
+/// write or read through the same node. A violation is a failed probe between two consecutive green
+/// samples, all within the same outage. Not thread-safe.
 final class FalseHealthDetector {
 
     /// How long health may stay green after writes or reads have begun to fail.
@@ -39,9 +39,9 @@ final class FalseHealthDetector {
         Optional<String> probe(Outage outage);
     }
 
-    /// The result of one request for health.
+    /// The result of one health request.
     ///
-    /// @param isDuringOutage whether one outage was older than [#GRACE_PERIOD] from request to
+    /// @param isDuringOutage whether the same outage was older than [#GRACE_PERIOD] from request to
     ///   response
     record Sample(Health health, boolean isDuringOutage, Optional<String> violation) {}
 

@@ -17,7 +17,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/// Fixed sequences of faults in a [ChaosHarness], most of which have broken other systems.
+/// Runs fixed sequences of faults in a [ChaosHarness]. Most of them have caused failures in other
+/// systems.
 @Tag("faults")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 class FaultSequencesIT {
@@ -87,7 +88,8 @@ class FaultSequencesIT {
         harness.finish();
     }
 
-    /// The controller hears all nodes, so no node is fenced, but two of them cannot replicate.
+    /// The controller receives heartbeats from all nodes, so no node is fenced, but two of them
+    /// cannot replicate from each other.
     @Test
     void networkPartitionInvisibleToControllerLosesNoRecords() {
         var controller = harness.controller();

@@ -22,12 +22,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// What people ran into with other logs and their commands, as processes of their own. The page
-/// `docs/field-cases.md` has these and more.
+/// Checks, with real processes, that Weir does not have problems that users have reported for other
+/// brokers and their command-line tools. `docs/internals/field-cases.md` lists these and further
+/// cases.
 @Timeout(180)
 class FieldCasesIT {
 
-    /// Where `%d` writes other digits, if it is let.
+    /// A default locale in which `%d` produces non-ASCII digits.
     private static final Map<String, String> ARABIC_LOCALE =
             Map.of("WEIR_JVM_OPTS", "-XX:TieredStopAtLevel=1 -Duser.language=ar -Duser.country=EG");
 
@@ -45,7 +46,7 @@ class FieldCasesIT {
         node.close();
     }
 
-    /// Files that are named in other digits are not found when the node starts again.
+    /// Files with non-ASCII digits in their names would not be found after a restart.
     @Test
     void nodeWithArabicLocaleWritesAsciiFileNames() throws IOException {
         create("egypt");
@@ -58,7 +59,7 @@ class FieldCasesIT {
                 .contains("node.id=1");
     }
 
-    /// The node works: a file may go while they are looked at.
+    /// Lists file names recursively, ignoring files that the running node deletes during the walk.
     private static List<String> fileNames(Path directory) throws IOException {
         var names = new ArrayList<String>();
         Files.walkFileTree(
@@ -78,7 +79,8 @@ class FieldCasesIT {
         return names;
     }
 
-    /// As `(echo a; sleep 30) | weir produce t` and `weir consume t | while read ..` do.
+    /// Covers pipelines such as `(echo a; sleep 30) | weir produce t` and `weir consume t | while
+    /// read ..`.
     @Test
     void linesAreDeliveredWhilePipesStayOpen() throws Exception {
         create("pipes");
@@ -145,7 +147,7 @@ class FieldCasesIT {
         assertThat(consumeAll("files")).isEqualTo("1\n2\nno newline at the end\n");
     }
 
-    /// Escape codes in a record would run on the terminal of whoever looks.
+    /// The user's terminal would otherwise interpret escape sequences in a record.
     @Test
     void jsonOutputEscapesTerminalControlCodes() {
         create("escapes");

@@ -26,15 +26,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 
-/// One node of three whose calls at files fail or hang, while clients write: the others go on,
-/// nothing is lost, and the node says what was wrong.
+/// Makes file system calls fail or hang on one of three nodes while clients write. Checks that the
+/// other nodes keep serving, that no record is lost, and that the faulty node reports the error.
 @Tag("faults")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class FileSyscallFaultsIT {
 
     private static final int PARTITIONS = 3;
 
-    /// How long no partition may be without acknowledgements.
+    /// The longest time that any partition may go without an acknowledgement.
     private static final long MAX_GAP_MS = 5_000;
 
     private static final String LOGS = "*/data/*-*-*-*-*/*.log";
@@ -58,7 +58,8 @@ class FileSyscallFaultsIT {
         cluster.close();
     }
 
-    /// Whatever it is for, one error ends the use of a directory: the disk cannot be believed.
+    /// A single I/O error on any file takes the data directory offline, because the disk can no
+    /// longer be trusted.
     @ParameterizedTest
     @CsvSource({
         "fdatasync, EIO, " + LOGS,
@@ -79,10 +80,10 @@ class FileSyscallFaultsIT {
 
             assertThat(cluster.run("explain", "partition", topic, "0").outText())
                     .contains(
-                            "node %d does not use the directory of its copy: it had an I/O error"
+                            "node %d is not using the data directory of its replica, which had an I/O error"
                                     .formatted(node.id()));
             assertThat(errors(node, logPosition))
-                    .filteredOn(line -> line.contains("I/O error ended the use of"))
+                    .filteredOn(line -> line.contains("is offline after an I/O error"))
                     .singleElement()
                     .asString()
                     .contains(errnoMessage(error));
@@ -135,7 +136,7 @@ class FileSyscallFaultsIT {
         }
     }
 
-    /// The system may write less than it was asked to, without an error.
+    /// The kernel may write fewer bytes than requested without reporting an error.
     @ParameterizedTest
     @CsvSource({"true", "false"})
     void shortWritesCauseNoErrors(boolean onController) {
@@ -164,18 +165,19 @@ class FileSyscallFaultsIT {
         return topic;
     }
 
-    /// Comes back when the fault has landed and the others write without the node.
+    /// Injects a fault, and returns when it has affected a call and the other nodes accept writes
+    /// without the faulty one.
     private void injectAndAwaitIsrShrink(
             ClusterNodeProcess node, Fault fault, String topic, VerifiableWorkload load) {
         load.awaitMore(100);
         load.takeLongestPartitionGapMs();
         disks.inject(node.id(), fault);
         writeThroughOtherNode(node, topic + "-more");
-        AwaitCondition.until("a call that met " + fault, () -> disks.hits(node.id()) > 0);
+        AwaitCondition.until("a call is affected by " + fault, () -> disks.hits(node.id()) > 0);
         // A node whose metadata log hangs keeps reporting the old ISR.
         try (var other = WeirClient.connect(cluster.node(node.id() % 3 + 1).address())) {
             AwaitCondition.until(
-                    "partitions without node " + node.id(),
+                    "node " + node.id() + " leaves every ISR",
                     () ->
                             ProcessCluster.partitions(other, topic).stream()
                                     .noneMatch(partition -> partition.isr().contains(node.id())));
@@ -183,8 +185,9 @@ class FileSyscallFaultsIT {
         load.awaitMore(200);
     }
 
-    /// A new topic is written to the metadata, and its first record to new directories. Through
-    /// another node: one that hangs keeps its callers waiting until they give up.
+    /// Creates a topic and produces a record, which writes to the metadata log and to new
+    /// directories. Uses a healthy node, because requests to a hung node would block until they
+    /// time out.
     private void writeThroughOtherNode(ClusterNodeProcess faulty, String topic) {
         var node = cluster.node(faulty.id() % 3 + 1);
         try (var other = WeirClient.connect(node.address());
@@ -192,7 +195,8 @@ class FileSyscallFaultsIT {
             other.admin().createTopic(new NewTopic(topic, 1, 3, Map.of()), false);
             producer.send(ProducerRecord.of(topic, null, new byte[1])).join();
         } catch (ClientException | CompletionException e) {
-            // One node less, or the controller's end, may refuse the topic or leave it open.
+            // With a node down or the controller failing over, the request may be rejected or have
+            // an unknown outcome.
         }
     }
 

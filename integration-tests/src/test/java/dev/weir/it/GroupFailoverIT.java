@@ -21,8 +21,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 
-/// Consumer groups while processes die. `-Dgroup.storms=50 -Dgroup.seed=7` kills more, in another
-/// order; `-Djunit.jupiter.execution.timeout.mode=disabled` lets it take as long as that needs.
+/// Tests consumer groups while nodes and members are killed.
+///
+/// `-Dgroup.storms=50 -Dgroup.seed=7` runs more rounds in a different order; add
+/// `-Djunit.jupiter.execution.timeout.mode=disabled` to lift the test timeout.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class GroupFailoverIT {
 
@@ -45,7 +47,7 @@ class GroupFailoverIT {
 
     @Test
     void noRecordOrCommitIsLostWhileNodesAndMembersAreKilled() throws InterruptedException {
-        // Given members that read what is produced all the time
+        // Given members that consume from a continuous producer
         var storms = Integer.getInteger("group.storms", 1);
         var random = new Random(Long.getLong("group.seed", 1));
         cluster.createTopic(client, "storm", PARTITIONS);
@@ -57,9 +59,10 @@ class GroupFailoverIT {
             var member = members.join();
             members.join();
             members.join();
-            AwaitCondition.until("every partition is read", () -> members.owned() == PARTITIONS);
+            AwaitCondition.until(
+                    "every partition has an owner", () -> members.owned() == PARTITIONS);
 
-            // When nodes die one after the other, and members beside them
+            // When nodes are killed one after another, sometimes together with a member
             for (int i = 0; i < storms; i++) {
                 int victim = 1 + random.nextInt(3);
                 cluster.node(victim).kill();
@@ -76,7 +79,8 @@ class GroupFailoverIT {
 
             // Then
             AwaitCondition.until(
-                    "all that was acknowledged is read", () -> members.seen().containsAll(sent));
+                    "all acknowledged records are consumed",
+                    () -> members.seen().containsAll(sent));
             members.assertNoViolations();
         }
         assertThat(sent).hasSizeGreaterThan(200);
@@ -111,14 +115,16 @@ class GroupFailoverIT {
             var first = members.join();
             var second = members.join();
             AwaitCondition.until(
-                    "the members share",
+                    "each member owns half of the partitions",
                     () ->
                             members.ownedBy(first) == PARTITIONS / 2
                                     && members.ownedBy(second) == PARTITIONS / 2);
 
             first.crash();
 
-            AwaitCondition.until("the other has all", () -> members.ownedBy(second) == PARTITIONS);
+            AwaitCondition.until(
+                    "the surviving member owns all partitions",
+                    () -> members.ownedBy(second) == PARTITIONS);
             members.assertNoViolations();
         }
     }

@@ -26,7 +26,8 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 
-/// A client that creates consumer groups without end, on a node with a heap of 256 MB.
+/// Tests that a node with a 256 MB heap limits the number of consumer groups instead of running out
+/// of memory, and can restart with the groups that it accepted.
 @Tag("long")
 class GroupMemoryIT {
 

@@ -20,8 +20,8 @@ import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/// A real Chromium without a window, driven by the W3C's WebDriver protocol: the few calls of it
-/// that are needed here are less than a library with twenty others below it. One thread.
+/// Drives a headless Chromium through the W3C WebDriver protocol. The few calls that the tests need
+/// are implemented here to avoid a library with many dependencies. Not thread-safe.
 final class HeadlessBrowser implements AutoCloseable {
 
     private static final Path DRIVER = Path.of("/usr/bin/chromedriver");
@@ -62,7 +62,7 @@ final class HeadlessBrowser implements AutoCloseable {
         resize(1280, 800);
     }
 
-    /// Starts one; Debian's packages are installed where they are missing.
+    /// Starts a browser. Installs Debian's Chromium packages first if they are missing.
     static HeadlessBrowser start() {
         if (!Files.exists(DRIVER)) {
             ShellCommand.run("apt-get", "install", "-y", "chromium", "chromium-driver");
@@ -74,7 +74,7 @@ final class HeadlessBrowser implements AutoCloseable {
                             .redirectErrorStream(true)
                             .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                             .start();
-            AwaitCondition.until("chromedriver answers", () -> isDriverReady(port));
+            AwaitCondition.until("chromedriver responds", () -> isDriverReady(port));
             return new HeadlessBrowser(driver, port);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -108,12 +108,13 @@ final class HeadlessBrowser implements AutoCloseable {
         call("POST", session + "/goog/cdp/execute", request);
     }
 
-    /// What a function's body returns, as text.
+    /// Runs `script` as the body of a function and returns its result as text.
     String run(String script, String... arguments) {
         return text(script(session + "/execute/sync", script, arguments));
     }
 
-    /// The same for one that calls its last argument when it is done.
+    /// Runs an asynchronous script and returns, as text, the value that it passes to the callback
+    /// in its last argument.
     String runAsync(String script, String... arguments) {
         return text(script(session + "/execute/async", script, arguments));
     }
@@ -131,7 +132,7 @@ final class HeadlessBrowser implements AutoCloseable {
         return value.isJsonPrimitive() ? value.getAsString() : value.toString();
     }
 
-    /// What the browser has written to its log since it was last asked.
+    /// Returns the messages that the browser has logged since the previous call.
     List<String> log() {
         var request = new JsonObject();
         request.addProperty("type", "browser");

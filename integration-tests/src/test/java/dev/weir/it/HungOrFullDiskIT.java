@@ -21,7 +21,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/// Three nodes, each with a disk of its own, and one of those disks that hangs or is full.
+/// Tests that a three-node cluster keeps accepting writes while one node's disk hangs or is full.
+/// Each node has its own [LoopDeviceDisk].
 @Tag("faults")
 class HungOrFullDiskIT {
 
@@ -31,14 +32,14 @@ class HungOrFullDiskIT {
     private static final Duration SETTLE_DURATION = Duration.ofSeconds(12);
     private static final Duration FULL_DURATION = Duration.ofSeconds(10);
 
-    /// How long no partition may be without acknowledgements.
+    /// The longest time that any partition may go without an acknowledgement.
     private static final long MAX_GAP_MS = 5_000;
 
     private static final long MAX_FULL_DISK_GAP_MS = 3_000;
 
     private static final String SEPARATE_METADATA_DISK = "metadata-elsewhere";
 
-    /// The metadata is not on the disk that hangs.
+    /// Places the metadata directory outside the disk that hangs.
     private static final ProcessCluster.NodeEnvironment TWO_DISKS =
             new ProcessCluster.LoopbackEnvironment() {
                 @Override
@@ -98,13 +99,13 @@ class HungOrFullDiskIT {
             load.awaitMore(500);
             load.takeLongestPartitionGapMs();
 
-            // When a disk takes no more records
+            // When a disk has no space for records
             disk.fill();
             writeUntilRejected(cluster.node(node));
             runLoadFor(load, FULL_DURATION);
             var gapMs = load.takeLongestPartitionGapMs();
 
-            // Then the others go on at once, and it comes back by itself
+            // Then the other nodes continue promptly, and the node recovers once space is freed
             System.out.println("the disk of node " + node + " is full: longest gap " + gapMs);
             assertThat(gapMs).isLessThan(MAX_FULL_DISK_GAP_MS);
             disk.freeSpace();
@@ -114,18 +115,19 @@ class HungOrFullDiskIT {
         }
     }
 
-    /// Small records go into room that was taken ahead.
+    /// Writes large records until the node rejects them. Small ones would fit in preallocated
+    /// space.
     private void writeUntilRejected(ClusterNodeProcess node) {
         var value = new byte[900_000];
         try (var producer = client.producer(ProducerConfig.DEFAULT)) {
             AwaitCondition.until(
-                    "no room on node " + node.id(),
+                    "node " + node.id() + " rejects writes for lack of disk space",
                     () -> {
                         for (var i = 0; i < PARTITIONS; i++) {
                             producer.send(ProducerRecord.of("more", null, value).withPartition(i))
                                     .join();
                         }
-                        return node.logText().contains("No room for records");
+                        return node.logText().contains("Rejecting writes for lack of disk space");
                     });
         }
     }
@@ -139,18 +141,18 @@ class HungOrFullDiskIT {
 
     private void assertClusterSurvivesDiskHang(int node) {
         try (var load = VerifiableWorkload.start("orders", PARTITIONS, cluster.connection())) {
-            // A controller that is new does not make way for its node's other work.
+            // A newly elected controller does not yet step down when other work on its node stalls.
             runLoadFor(load, SETTLE_DURATION);
             load.takeLongestPartitionGapMs();
 
-            // When a disk hangs, and later goes on
+            // When a disk hangs and later recovers
             disks.get(node - 1).freeze();
             runLoadFor(load, HANG_DURATION);
             load.awaitMore(200);
             var gapMs = load.takeLongestPartitionGapMs();
             disks.get(node - 1).unfreeze();
 
-            // Then no partition was without acknowledgements for long, and nothing is lost
+            // Then no partition went without acknowledgements for long, and no record is lost
             System.out.println("the disk of node " + node + " hung: longest gap " + gapMs + " ms");
             assertThat(gapMs).isLessThan(MAX_GAP_MS);
             cluster.awaitInSync(client, "orders");

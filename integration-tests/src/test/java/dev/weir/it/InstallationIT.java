@@ -12,15 +12,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
 
-/// What `docs/operations.md` says of a first installation, word for word, by the users that it
-/// names.
+/// Runs the installation commands of `docs/guides/operations.md` verbatim, as the users that the
+/// page specifies.
 ///
-/// On a host of its own: its changes to `/etc`, `/usr/local` and `/var` go into memory, its network
-/// is a loopback with the page's first address, and its kernel has no transparent huge pages.
+/// The commands run in separate mount and network namespaces. Changes to `/etc`, `/usr/local` and
+/// `/var` go to an in-memory overlay, the loopback interface has the page's first address, and
+/// transparent huge pages appear to be disabled.
 @Tag("faults")
 class InstallationIT {
 
-    private static final Path PAGE = Path.of("../docs/operations.md");
+    private static final Path PAGE = Path.of("../docs/guides/operations.md");
     private static final Path DIST = Path.of("../packaging/target/dist").toAbsolutePath();
 
     private static final String ISOLATED_HOST_SETUP =
@@ -43,7 +44,7 @@ class InstallationIT {
             ip addr add 10.0.0.1/32 dev lo
             """;
 
-    /// What systemd does with the unit that the page has put in place.
+    /// Starts and stops the installed unit as systemd would.
     private static final String SERVICE =
             """
             unit=/etc/systemd/system/weir.service
@@ -69,12 +70,12 @@ class InstallationIT {
                         + "cd "
                         + DIST
                         + "\n"
-                        + codeBlockAfter(page, "**0. Install.**")
+                        + codeBlockAfter(page, "### Step 1: Install")
                         + "cat >/etc/weir/weir.properties <<'END'\n"
-                        + codeBlockAfter(page, "**1. Write a file on each**")
+                        + codeBlockAfter(page, "### Step 2: Write")
                         + "END\n"
                         + "{\n"
-                        + codeBlockAfter(page, "**2. Format each node.**")
+                        + codeBlockAfter(page, "### Step 3: Format")
                         + "} >\"$1/format\"\n"
                         + "sed -n 's/^voter /quorum.voters=/p' \"$1/format\""
                         + " >>/etc/weir/weir.properties\n"
@@ -96,7 +97,7 @@ class InstallationIT {
                 .doesNotContain(".cache", "warning");
     }
 
-    /// The first block of code behind some words.
+    /// Returns the first code block after `heading`.
     private static String codeBlockAfter(String page, String heading) {
         var matcher =
                 Pattern.compile(Pattern.quote(heading) + ".*?\n```\n(.*?\n)```\n", Pattern.DOTALL)

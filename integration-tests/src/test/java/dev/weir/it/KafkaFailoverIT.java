@@ -10,12 +10,13 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/// Kafka's own producer and consumer, while the leader's process is killed and comes back.
+/// Tests Kafka's Java producer and consumer while the partition leader is killed, restarted and
+/// shut down.
 class KafkaFailoverIT {
 
     private static final long PAUSE_LIMIT_MS = 10_000;
 
-    /// Longer than any pause that a test accepts, and shorter than the load's delivery timeout.
+    /// Longer than any pause that a test accepts, and shorter than the workload's delivery timeout.
     private static final int LONG_TIMEOUT_MS = 100_000;
 
     @TempDir private Path directory;
@@ -41,7 +42,8 @@ class KafkaFailoverIT {
         }
     }
 
-    /// Needs a quiet machine: a starved one detects failures up to 8 s later (ADR 0028).
+    /// Requires an idle machine: one that is short of CPU detects failures up to 8 s later (ADR
+    /// 0028).
     @Test
     @Tag("faults")
     void failoverPausesDefaultClientsForLessThanTenSeconds() {

@@ -21,7 +21,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/// Programs that come with Kafka, as their users run them, on the program that Weir's users run.
+/// Runs Kafka's command-line tools and Kafka Connect as separate processes against the `weir`
+/// binary.
 @Tag("long")
 class KafkaToolsIT {
 
@@ -33,7 +34,7 @@ class KafkaToolsIT {
 
     @BeforeAll
     static void start() throws IOException {
-        // What tools print is read.
+        // Disables logging, because the tests check the tools' output.
         Files.writeString(
                 directory.resolve("quiet.xml"),
                 """
@@ -66,9 +67,7 @@ class KafkaToolsIT {
         return command;
     }
 
-    /// Runs a tool to its end, with exit code 0.
-    ///
-    /// @return its standard output
+    /// Runs a tool, asserts that it exits with code 0, and returns its standard output.
     private static String run(String input, String mainClass, String... arguments) {
         var err = directory.resolve("err");
         try {
@@ -214,7 +213,7 @@ class KafkaToolsIT {
                         .start();
         try {
             AwaitCondition.until(
-                    "all lines are moved",
+                    "all lines reach the sink file",
                     () -> {
                         assertThat(connect.isAlive()).isTrue();
                         return linesOf(sink) == 500;

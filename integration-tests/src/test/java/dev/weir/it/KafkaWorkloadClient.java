@@ -24,8 +24,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 
-/// Apache Kafka's Java client as a [WorkloadClient]. Its producers are idempotent and have five
-/// requests in flight, which is the library's default.
+/// Adapts Apache Kafka's Java client to [WorkloadClient]. Its producers are idempotent and have up
+/// to five requests in flight, which is the library's default.
 ///
 /// @param config the settings that differ from the library's defaults
 record KafkaWorkloadClient(Map<String, Object> config) implements WorkloadClient {

@@ -19,11 +19,13 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
+/// Kills and restarts a single node during `weir produce`, and checks that every line is stored
+/// exactly once and that Kafka's library can decode the segment files.
 class KilledNodeIT {
 
     private static final int LINES = 60_000;
 
-    /// Where a batch's length is, and where the bytes that it counts begin.
+    /// The position of a batch's length field. The length counts the bytes from [#LENGTH_END] on.
     private static final int LENGTH_OFFSET = 8;
 
     private static final int LENGTH_END = 12;
@@ -36,7 +38,7 @@ class KilledNodeIT {
         try (var node = DevNodeProcess.start(directory)) {
             node.run("topic", "create", "text", "--partitions", "1").assertSucceeded();
 
-            // Given a producer that has half of the text, of which the node has acknowledged some
+            // Given a producer that has read half of the text, some of which is acknowledged
             var producer = CliRunner.start(node.withBootstrap("produce", "text"));
             var out = CliRunner.read(producer.getInputStream());
             var err = CliRunner.read(producer.getErrorStream());
@@ -44,14 +46,14 @@ class KilledNodeIT {
             CliRunner.write(producer.getOutputStream(), text, 0, half);
             awaitRecords(node, LINES / 10);
 
-            // When the node dies and comes back while the producer goes on
+            // When the node is killed and restarted while the producer keeps running
             node.killNode();
             node.restartNode();
             CliRunner.write(producer.getOutputStream(), text, half, text.length);
             producer.getOutputStream().close();
             CliRunner.await(producer, out, err).assertSucceeded();
 
-            // Then every line is there once, in its place
+            // Then every line is stored exactly once, in order
             var consumed =
                     node.run("consume", "text", "--from-beginning", "--until-end")
                             .assertSucceeded();
@@ -80,7 +82,7 @@ class KilledNodeIT {
                 .getAsLong();
     }
 
-    /// Reads the segment files as Kafka's own library reads them.
+    /// Decodes the segment files with Kafka's library and returns the values, one per line.
     private byte[] valuesDecodedByKafka() throws IOException {
         List<Path> segments;
         try (var files = Files.walk(directory)) {
@@ -93,7 +95,7 @@ class KilledNodeIT {
         var values = new ByteArrayOutputStream();
         var offsets = new ArrayList<Long>();
         for (var i = 0; i < segments.size(); i++) {
-            // What lies at or above the next segment's base was cut off by a recovery.
+            // Batches at or above the next segment's base offset were truncated by recovery.
             var end = i + 1 < segments.size() ? baseOffset(segments.get(i + 1)) : Long.MAX_VALUE;
             for (var batch : batches(segments.get(i))) {
                 if (batch.baseOffset() >= end) {
@@ -119,7 +121,7 @@ class KilledNodeIT {
         return Long.parseLong(segment.getFileName().toString().replace(".log", ""));
     }
 
-    /// The batches up to the zeros of prepared space.
+    /// Returns a segment's batches, up to the zeros of preallocated space.
     private static Iterable<? extends RecordBatch> batches(Path segment) throws IOException {
         var bytes = ByteBuffer.wrap(Files.readAllBytes(segment));
         var end = 0;

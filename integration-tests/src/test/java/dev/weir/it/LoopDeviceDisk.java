@@ -6,17 +6,18 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// A disk of its own for a node: an ext4 file system in a file, mounted where the node keeps its
-/// data. Needs root.
+/// A loop-mounted ext4 file system that serves as a node's disk and can be failed, frozen or
+/// filled. Requires root.
 ///
-/// **Threading:** one thread.
+/// Not thread-safe.
 final class LoopDeviceDisk implements AutoCloseable {
 
-    /// Between what a node keeps free of records and where it ends itself.
+    /// The free space that [#fill] leaves: so little that a node rejects records, but enough that
+    /// it does not halt.
     private static final long REMAINING_BYTES = 50L << 20;
 
-    /// Has the file system answer everything with an I/O error, and keep what was flushed: its
-    /// `SHUTDOWN` call, without a flush of its log.
+    /// Calls the `EXT4_IOC_SHUTDOWN` ioctl without flushing the journal. The file system then fails
+    /// every operation with an I/O error and keeps only flushed data.
     private static final String SHUTDOWN_SCRIPT =
             "sysopen(D, $ARGV[0], 0) or die $!; $f = pack('L', 2); ioctl(D, 0x8004587d, $f) or die"
                     + " $!";
@@ -28,7 +29,10 @@ final class LoopDeviceDisk implements AutoCloseable {
         this.mount = mount;
     }
 
-    /// @param mount made if it is not there; its name with `.disk` is the file
+    /// Creates and mounts a file system.
+    ///
+    /// @param mount the mount point, created if necessary; the image file has the same name plus
+    ///   `.disk`
     static LoopDeviceDisk mount(Path mount, int sizeMib) {
         var disk = new LoopDeviceDisk(mount);
         var file = disk.file();
@@ -51,30 +55,30 @@ final class LoopDeviceDisk implements AutoCloseable {
         ShellCommand.run("mount", "-o", "loop", file().toString(), mount.toString());
     }
 
-    /// From now on everything fails.
+    /// Makes all further operations fail with an I/O error.
     void fail() {
         ShellCommand.run("perl", "-e", SHUTDOWN_SCRIPT, mount.toString());
     }
 
-    /// It works again, with what had been flushed. Nobody uses it.
+    /// Remounts the file system after [#fail], with only the flushed data. It must not be in use.
     void remount() {
         ShellCommand.run("umount", mount.toString());
         mount();
     }
 
-    /// From now on nothing that is written ends, and nothing fails either.
+    /// Blocks all writes, without an error, until [#unfreeze] is called.
     void freeze() {
         ShellCommand.run("fsfreeze", "--freeze", mount.toString());
         isFrozen = true;
     }
 
-    /// Leaves room for the cluster's metadata, and none for records.
+    /// Fills the disk, leaving space for cluster metadata but not for records.
     void fill() throws IOException {
         var fillerBytes = Files.getFileStore(mount).getUsableSpace() - REMAINING_BYTES;
         ShellCommand.run("fallocate", "-l", String.valueOf(fillerBytes), fillerFile().toString());
     }
 
-    /// There is room again.
+    /// Frees the space that [#fill] used.
     void freeSpace() {
         ShellCommand.run("rm", "-f", fillerFile().toString());
     }
@@ -83,7 +87,7 @@ final class LoopDeviceDisk implements AutoCloseable {
         return mount.resolve("filling");
     }
 
-    /// What waited is done.
+    /// Unblocks the writes that [#freeze] blocked.
     void unfreeze() {
         if (isFrozen) {
             ShellCommand.run("fsfreeze", "--unfreeze", mount.toString());

@@ -77,8 +77,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Clients that ask nodes with a heap of 256 MB for more than that. Node 1 leads the partitions
-/// that are used; node 3 is a Kafka gateway and forwards to it.
+/// Tests that nodes with a 256 MB heap do not run out of memory when clients send or request more
+/// than that. Node 1 leads the partitions that are used; node 3 is a Kafka gateway and forwards to
+/// it.
 @Tag("long")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class MemoryLimitsIT {
@@ -87,7 +88,7 @@ class MemoryLimitsIT {
     private static final int FOLLOWER = 2;
     private static final int FORWARDER = 3;
 
-    /// A topic whose records are in segments that are not mapped, so that every read makes a copy.
+    /// A topic whose records are in segments that are not memory-mapped, so every read copies them.
     private static final String BACKLOG = "backlog";
 
     private static final int BACKLOG_RECORDS = 3;
@@ -113,7 +114,8 @@ class MemoryLimitsIT {
 
                             @Override
                             public String extraConfig(int node) {
-                                // The paused follower and a busy machine must not move leaders.
+                                // The paused follower or a busy machine must not cause a leader
+                                // change.
                                 return "broker.session.timeout.ms=30000\n"
                                         + (node == FORWARDER
                                                 ? "kafka.advertised.address=127.0.0.1:1"
@@ -346,7 +348,6 @@ class MemoryLimitsIT {
         assertThat(outcomes).containsOnly(Status.Code.OK, Status.Code.RESOURCE_EXHAUSTED);
     }
 
-    /// Returns the partition that [#LEADER] leads.
     @Test
     void describesTheConfigsOfTwoThousandTopicsWithDocumentation() throws IOException {
         var admin = open(LEADER, ApiKeys.DESCRIBE_CONFIGS, 4);
@@ -400,12 +401,13 @@ class MemoryLimitsIT {
                 .setResources(Collections.nCopies(times, topic));
     }
 
+    /// Creates a topic with three partitions and returns the partition that [#LEADER] leads.
     private int createTopic(String name, int replicas, Map<String, String> configs) {
         client.admin().createTopic(new NewTopic(name, 3, replicas, configs), false);
         cluster.awaitInSync(client, name);
         try (var leader = WeirClient.connect(cluster.node(LEADER).address())) {
             AwaitCondition.until(
-                    "the leader knows " + name,
+                    "the leader has the metadata of " + name,
                     () -> !ProcessCluster.partitions(leader, name).isEmpty());
         }
         return IntStream.range(0, 3)

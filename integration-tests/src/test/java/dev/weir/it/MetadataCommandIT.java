@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.stream.StreamSupport;
 
+/// Tests `weir cluster metadata` with `--at` and `--watch` against a real node.
 class MetadataCommandIT {
 
     @TempDir Path directory;

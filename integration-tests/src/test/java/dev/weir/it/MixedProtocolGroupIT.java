@@ -42,7 +42,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/// One group whose members speak different protocols, while a leader is killed.
+/// Tests a group with three kinds of member (Weir's client, Kafka's consumer and a plain gRPC stub)
+/// while a partition leader is killed.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class MixedProtocolGroupIT {
 
@@ -64,7 +65,7 @@ class MixedProtocolGroupIT {
         cluster.close();
     }
 
-    /// How often each member got each value.
+    /// How often each value was consumed, and which members consumed any.
     private static final class ConsumedRecords {
 
         private final Map<String, Integer> counts = new ConcurrentHashMap<>();
@@ -108,7 +109,8 @@ class MixedProtocolGroupIT {
                 }
             }
             producer.flush(Duration.ofSeconds(30));
-            AwaitCondition.until("all is read", () -> consumed.counts.keySet().containsAll(all));
+            AwaitCondition.until(
+                    "all records are consumed", () -> consumed.counts.keySet().containsAll(all));
         }
         consumed.isStopping = true;
         for (var member : members) {
@@ -165,7 +167,7 @@ class MixedProtocolGroupIT {
         }
     }
 
-    /// What a program in any language does with generated stubs alone.
+    /// Consumes with only the generated gRPC stubs, as an application in any language could.
     private void runStubConsumer(ConsumedRecords consumed) {
         var addresses = cluster.bootstrap().split(",", -1);
         for (int attempt = 0; !consumed.isStopping; attempt++) {

@@ -12,14 +12,15 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Three nodes with two disks each, one of which fails under load.
+/// Tests a three-node cluster with two data directories per node, in which one disk fails under
+/// load.
 @Tag("faults")
 class MultipleDisksIT {
 
     private static final int PARTITIONS = 6;
     private static final int DISK_MIB = 512;
 
-    /// How long no partition may be without acknowledgements.
+    /// The longest time that any partition may go without an acknowledgement.
     private static final long MAX_GAP_MS = 5_000;
 
     private static final ProcessCluster.NodeEnvironment TWO_DISKS =
@@ -55,29 +56,30 @@ class MultipleDisksIT {
                 // When a disk of node 2 fails
                 disk.fail();
                 AwaitCondition.until(
-                        "the node counts on one disk only",
+                        "node 2 is in sync only for the partitions on its healthy disk",
                         () -> inSync(client.admin().describeTopic("orders"), 2) == PARTITIONS / 2);
                 load.awaitMore(500);
 
-                // Then others lead what was on it, and the node has the rest
+                // Then other nodes lead the partitions of that disk, and node 2 keeps serving the
+                // rest
                 var gapMs = load.takeLongestPartitionGapMs();
                 System.out.println("a disk of node 2 failed: longest gap " + gapMs + " ms");
                 assertThat(gapMs).isLessThan(MAX_GAP_MS);
                 assertThat(node.isAlive()).isTrue();
 
-                // When the node starts without it, and with it once it is mended
+                // When the node restarts without the disk, and again after the disk is repaired
                 node.terminate();
                 node.start();
                 node.awaitReady();
                 AwaitCondition.until(
-                        "the other disk serves",
+                        "the replicas on the healthy disk are in sync",
                         () -> inSync(client.admin().describeTopic("orders"), 2) == PARTITIONS / 2);
                 node.terminate();
                 disk.remount();
                 node.start();
                 node.awaitReady();
 
-                // Then it has everything again
+                // Then all of its replicas are in sync again
                 cluster.awaitInSync(client, "orders");
                 load.awaitMore(200);
                 load.stopAndVerify();

@@ -12,24 +12,24 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Hosts that are network namespaces on one switch, which is a namespace too; the test itself is on
-/// the switch with an address of its own. Needs root and `ip`.
+/// A virtual network in which each node has its own network namespace and packets between hosts can
+/// be dropped. The hosts and the test process are connected to a bridge in a further namespace.
+/// Requires root and `ip`.
 ///
-/// Packets are dropped without a trace: for the sender a neighbour gets a hardware address that
-/// nobody has. It goes one way, so a connection may stand in one direction only, and it needs no
-/// packet filter.
+/// Packets are dropped silently, by giving the sender a neighbor entry with an unused MAC address.
+/// This affects one direction only and needs no packet filter.
 ///
 /// Each network locks a numbered slot that determines its names and its subnet, so several can
 /// exist on a machine at the same time.
 final class NamespaceNetwork implements ProcessCluster.NodeEnvironment, AutoCloseable {
 
-    /// The test.
+    /// The host number of the test process.
     static final int CLIENT = 254;
 
     private static final int SLOTS = 32;
     private static final String BLACKHOLE_MAC_PREFIX = "02:00:00:00:00:";
 
-    /// The slots of this process. Opening a lock file twice would release its lock.
+    /// The slots that this process holds. Opening a lock file twice would release its lock.
     private static final Set<Integer> OWN_SLOTS = ConcurrentHashMap.newKeySet();
 
     private record Edge(int from, int to) {}
@@ -47,8 +47,8 @@ final class NamespaceNetwork implements ProcessCluster.NodeEnvironment, AutoClos
         this.clientLink = namePrefix() + "c";
     }
 
-    /// Makes the switch and the hosts 1 to `hosts`. What an earlier run left in the slot is
-    /// removed.
+    /// Creates the bridge and the hosts 1 to `hosts`. Removes anything that an earlier run left in
+    /// the slot.
     static NamespaceNetwork create(int hosts) {
         if (!System.getProperty("user.name").equals("root")) {
             throw new AssertionError("network namespaces need root");
@@ -97,7 +97,7 @@ final class NamespaceNetwork implements ProcessCluster.NodeEnvironment, AutoClos
         ShellCommand.run("ip", "link", "set", clientLink, "up");
     }
 
-    /// A cable from the switch into a namespace, which a name or a process's number tells.
+    /// Connects the bridge to a namespace, which is given by its name or by a process id.
     private void addVethPair(int host, String device, String namespace) {
         var port = "port" + host;
         ShellCommand.run(
@@ -143,7 +143,7 @@ final class NamespaceNetwork implements ProcessCluster.NodeEnvironment, AutoClos
         return "insecure.listeners=true";
     }
 
-    /// Packets of one host to another no longer arrive. Those the other way do.
+    /// Drops packets from one host to another. The opposite direction is not affected.
     void drop(int from, int to) {
         if (dropped.add(new Edge(from, to))) {
             neighbour(
@@ -157,13 +157,13 @@ final class NamespaceNetwork implements ProcessCluster.NodeEnvironment, AutoClos
         }
     }
 
-    /// Packets between two hosts no longer arrive.
+    /// Drops packets between two hosts in both directions.
     void dropBoth(int one, int other) {
         drop(one, other);
         drop(other, one);
     }
 
-    /// All packets arrive again.
+    /// Stops dropping packets.
     void heal() {
         for (var edge : dropped) {
             neighbour(edge.from(), "del", address(edge.to()));
@@ -190,7 +190,7 @@ final class NamespaceNetwork implements ProcessCluster.NodeEnvironment, AutoClos
         return namePrefix() + host;
     }
 
-    /// An address in 198.18.0.0/15, which RFC 2544 reserves for tests.
+    /// Returns an address in 198.18.0.0/15, which RFC 2544 reserves for tests.
     private String address(int host) {
         return "198.19." + (200 + slot) + "." + host;
     }

@@ -26,12 +26,13 @@ import java.util.ArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Three nodes on three hosts, and a network that loses packets without a trace.
+/// Tests clients and replication during network partitions, with three nodes in a
+/// [NamespaceNetwork] that drops packets silently.
 @Tag("faults")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class NetworkFaultsIT {
 
-    /// Where the issue wants an unreachable leader to be given up.
+    /// The time within which a client must stop using an unreachable leader.
     private static final long MAX_DETECTION_MS = 1_000;
 
     private NamespaceNetwork network;
@@ -76,7 +77,7 @@ class NetworkFaultsIT {
                         singleNode.withRouting(LeaderRouting.VIA_BOOTSTRAP))) {
             load.awaitMore(300);
 
-            // When a leader dies that it does not reach
+            // When a leader that the client cannot reach is killed
             cluster.node(2).kill();
             load.awaitMore(300);
             cluster.restart(2);
@@ -85,7 +86,7 @@ class NetworkFaultsIT {
             }
             load.awaitMore(100);
 
-            // Then nothing is lost, nothing is there twice
+            // Then no record is lost or duplicated
             load.stopAndVerify();
         }
     }
@@ -100,17 +101,17 @@ class NetworkFaultsIT {
             for (var i = 0; i < 3; i++) {
                 load.takeLongestGapMs();
 
-                // When an established connection goes silent
+                // When the packets of an established connection are dropped
                 network.drop(NamespaceNetwork.CLIENT, leader);
                 load.awaitMore(300);
 
-                // Then the client goes on through another node, and the leader stays
+                // Then the client continues through another node, and the leader does not change
                 gapsMs.add(load.takeLongestGapMs());
                 assertThat(leaderSeenFrom(leader == 1 ? 2 : 1, topic)).isEqualTo(leader);
                 network.heal();
                 load.awaitMore(1_000);
             }
-            System.out.println("a client that produces: gaps, ms: " + gapsMs);
+            System.out.println("producer gaps in ms: " + gapsMs);
             assertThat(gapsMs).allSatisfy(ms -> assertThat(ms).isLessThan(MAX_DETECTION_MS));
             load.stopAndVerify();
         }
@@ -118,7 +119,7 @@ class NetworkFaultsIT {
 
     @Test
     void readerAbandonsUnreachableLeaderWithinOneSecond() {
-        // Given records that come, whatever becomes of the way to the leader
+        // Given a producer that is not affected by the fault, because it uses another node
         var topic = cluster.createTopicLedBy(client, "unread", false);
         var leader = cluster.leader(client, topic, 0);
         var viaOtherNode =
@@ -132,21 +133,22 @@ class NetworkFaultsIT {
             var gapsMs = new ArrayList<Long>();
             for (var i = 0; i < 3; i++) {
 
-                // When an established connection goes silent
+                // When the packets of an established connection are dropped
                 network.drop(NamespaceNetwork.CLIENT, leader);
                 gapsMs.add(longestPauseMs(reader, 300));
                 network.heal();
                 longestPauseMs(reader, 1_000);
             }
 
-            // Then the reader goes on through another node
-            System.out.println("a reader alone: gaps, ms: " + gapsMs);
+            // Then the reader continues through another node
+            System.out.println("reader gaps in ms: " + gapsMs);
             assertThat(gapsMs).allSatisfy(ms -> assertThat(ms).isLessThan(MAX_DETECTION_MS));
             load.stopAndVerify();
         }
     }
 
-    /// The longest time without a record, until so many have come.
+    /// Reads at least `records` records and returns the longest time that a poll took, in
+    /// milliseconds.
     private static long longestPauseMs(Reader reader, int records) {
         var lastNs = System.nanoTime();
         var longestNs = 0L;
@@ -163,7 +165,8 @@ class NetworkFaultsIT {
     void isolatedLeaderAcknowledgesNothing() {
         var topic = cluster.createTopicLedBy(client, "cut-off", false);
         var leader = cluster.leader(client, topic, 0);
-        // The clients also look up leaders at that node, which still takes itself for the leader.
+        // The clients also request metadata from the isolated node, which still reports itself as
+        // leader.
         var leaderFirst =
                 ConnectionConfig.of(
                         cluster.node(leader).address()
@@ -196,11 +199,12 @@ class NetworkFaultsIT {
             network.heal();
             // Until then the old leader reports its old ISR and its old end offset.
             AwaitCondition.until(
-                    "the old leader knows of the new one",
+                    "the old leader learns of the new one",
                     () -> leaderSeenFrom(leader, topic) != leader);
             cluster.awaitInSync(client, topic);
             load.awaitMore(100);
-            // What the old leader had acknowledged meanwhile would be lost now.
+            // Any record that the old leader acknowledged while it was isolated would be missing
+            // now.
             load.stopAndVerify();
         }
     }

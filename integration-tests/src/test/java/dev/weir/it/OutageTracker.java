@@ -7,7 +7,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Tracks since when the partitions of one topic have failed all clients.
+/// Tracks, for each partition of one topic, how long writes or reads have been failing for all
+/// clients.
 ///
 /// A write outage lasts from the first record that is sent after an acknowledgement until the next
 /// acknowledgement to any producer. A read outage lasts while an acknowledged record has not been

@@ -10,10 +10,11 @@ import java.util.Collection;
 import java.util.List;
 import java.util.UUID;
 
-/// Machines whose power fails: each has a disk of its own, and a boot id that is another after each
-/// time, by which a node knows that its page cache is gone. Needs root.
+/// Simulates power loss for the nodes of a [ProcessCluster]. Each node has its own
+/// [LoopDeviceDisk], which loses unflushed data, and a boot id that changes with every power loss,
+/// from which the node detects that the page cache was lost. Requires root.
 ///
-/// **Threading:** one thread.
+/// Not thread-safe.
 final class PowerLossEnvironment implements ProcessCluster.NodeEnvironment, AutoCloseable {
 
     private static final int DISK_MIB = 512;
@@ -25,11 +26,12 @@ final class PowerLossEnvironment implements ProcessCluster.NodeEnvironment, Auto
         this.directory = directory;
     }
 
-    /// @param directory where the [ProcessCluster] will be
+    /// @param directory the directory of the [ProcessCluster]
     static PowerLossEnvironment create(Path directory, int machines) {
         var environment = new PowerLossEnvironment(directory);
-        // A node lives in a mount namespace for its boot id's sake. Without this it would hold on
-        // to the disks of the others when they are taken out.
+        // Each node runs in a mount namespace so that it can have its own boot id. Without a shared
+        // mount, that namespace would keep the other nodes' disks mounted after they are unmounted
+        // here.
         ShellCommand.run("mount", "--bind", directory.toString(), directory.toString());
         ShellCommand.run("mount", "--make-shared", directory.toString());
         for (var id = 1; id <= machines; id++) {
@@ -76,12 +78,12 @@ final class PowerLossEnvironment implements ProcessCluster.NodeEnvironment, Auto
         return "";
     }
 
-    /// Takes the power from some at once.
+    /// Cuts the power of several nodes at the same time.
     ///
-    /// @param isDiskFirst whether the disk fails under the node for a moment, which only one node's
-    ///   may: ext4 answers some of the syncs that its shutdown meets with success, and has written
-    ///   nothing. No disk without power says so. One replica's false word costs nothing; that of
-    ///   two is a record that all have acknowledged and none has
+    /// @param isDiskFirst whether the disk fails shortly before the process is killed. This is
+    ///   ignored for more than one node: ext4 can report success for a sync that races with its
+    ///   shutdown although nothing was written, which a real disk without power never does. A false
+    ///   success on one replica is harmless, but on two it could lose an acknowledged record
     void cutPower(Collection<ClusterNodeProcess> nodes, boolean isDiskFirst) {
         if (!isDiskFirst || nodes.size() > 1) {
             nodes.forEach(ClusterNodeProcess::signalKill);
@@ -90,7 +92,7 @@ final class PowerLossEnvironment implements ProcessCluster.NodeEnvironment, Auto
         nodes.forEach(ClusterNodeProcess::kill);
     }
 
-    /// The power is back; the nodes are not started.
+    /// Remounts the nodes' disks and changes their boot ids. Does not start the nodes.
     void restorePower(Collection<ClusterNodeProcess> nodes) {
         for (var node : nodes) {
             disks.get(node.id() - 1).remount();

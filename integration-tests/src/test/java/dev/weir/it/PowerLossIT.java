@@ -27,22 +27,22 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// The power of one node, of two, or of all three at once fails while clients write, and is back:
-/// again and again. `-Dweir.it.cuts=200` does it more often.
+/// Repeatedly cuts the power of one, two or all three nodes while clients write, and checks that no
+/// acknowledged record is lost. `-Dweir.it.cuts=200` increases the number of power losses.
 @Tag("faults")
 @Timeout(value = 3, unit = TimeUnit.HOURS)
 class PowerLossIT {
 
     private static final int POWER_LOSSES = Integer.getInteger("weir.it.cuts", 20);
 
-    /// After so many all is read back, and a new topic begins.
+    /// The number of power losses after which the topic is verified and a new one is created.
     private static final int POWER_LOSSES_PER_TOPIC = 10;
 
     private static final int PARTITIONS = 3;
     private static final int RECORDS_BEFORE = 100;
     private static final long MAX_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(300);
 
-    /// Where a batch's length is, and where the bytes that it counts begin.
+    /// The position of a batch's length field. The length counts the bytes from [#LENGTH_END] on.
     private static final int LENGTH_OFFSET = 8;
 
     private static final int LENGTH_END = 12;
@@ -51,7 +51,7 @@ class PowerLossIT {
 
     private final Random random = new Random(11);
 
-    /// Cuts after which a disk had less than had been written.
+    /// The number of power losses that discarded data that was written but not flushed.
     private int lossesOfUnflushedData;
 
     private int fullClusterLosses;
@@ -75,8 +75,8 @@ class PowerLossIT {
                     acknowledged += load.acknowledged();
                 }
                 System.out.printf(
-                        "%d cuts, %d of all nodes at once, %d took written bytes away; all %d"
-                                + " acknowledged records are there%n",
+                        "%d power losses, %d of all nodes at once, %d discarded unflushed data; all"
+                                + " %d acknowledged records survived%n",
                         round + POWER_LOSSES_PER_TOPIC,
                         fullClusterLosses,
                         lossesOfUnflushedData,
@@ -84,7 +84,7 @@ class PowerLossIT {
             }
         }
         assertThat(lossesOfUnflushedData)
-                .as("cuts in the midst of writes")
+                .as("power losses that discarded unflushed data")
                 .isGreaterThan(POWER_LOSSES / 4);
         assertThat(fullClusterLosses).isPositive();
     }
@@ -102,7 +102,8 @@ class PowerLossIT {
         var nodes = chooseNodes(cluster);
         Map<Path, Long> written;
         try (var arena = Arena.ofShared()) {
-            // The page cache has what was written, and can be read after the cut by a mapping only.
+            // After the disk fails, the written data in the page cache is readable only through a
+            // mapping.
             var segments = segments(nodes, arena);
             machines.cutPower(nodes, random.nextBoolean());
             written = ends(segments);
@@ -119,7 +120,7 @@ class PowerLossIT {
         nodes.forEach(ClusterNodeProcess::awaitReady);
     }
 
-    /// Every second time all, else one or two.
+    /// Chooses all nodes half of the time, and otherwise one or two.
     private List<ClusterNodeProcess> chooseNodes(ProcessCluster cluster) {
         var nodes = new ArrayList<>(cluster.nodes());
         if (random.nextBoolean()) {
@@ -134,7 +135,7 @@ class PowerLossIT {
             Collection<ClusterNodeProcess> nodes, Arena arena) {
         var segments = new HashMap<Path, MemorySegment>();
         for (var node : nodes) {
-            // Not Files.walk, for which it is an error that a file goes meanwhile.
+            // Files.walk would fail if a file were deleted during the walk.
             for (var log : list(node.dataDir().toFile())) {
                 for (var file : list(log)) {
                     if (file.getName().matches("\\d{20}\\.log")) {
@@ -159,7 +160,7 @@ class PowerLossIT {
         }
     }
 
-    /// Up to where there are batches in each.
+    /// Returns the position after the last batch of each segment.
     private static Map<Path, Long> ends(Map<Path, MemorySegment> segments) {
         var ends = new HashMap<Path, Long>();
         segments.forEach((file, segment) -> ends.put(file, end(segment)));

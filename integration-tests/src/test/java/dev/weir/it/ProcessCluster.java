@@ -24,37 +24,39 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 
-/// Nodes as an operator sets them up: a file each, `weir format`, `weir server`.
+/// Runs a cluster of real `weir server` processes, set up as an operator would: with a
+/// configuration file for each node and `weir format`.
 ///
-/// **Threading:** one thread.
+/// Not thread-safe.
 final class ProcessCluster implements AutoCloseable {
 
-    /// Where the search for free ports goes on: what is free may be another node's in a moment.
+    /// The next port to try. It only advances, because a port that is still free may already have
+    /// been given to a node that has not started yet.
     private static final AtomicInteger NEXT_PORT =
             new AtomicInteger(ThreadLocalRandom.current().nextInt(10_000));
 
-    /// Where nodes run and what their files say besides the usual.
+    /// Determines where nodes run and what additional configuration they have.
     interface NodeEnvironment {
 
-        /// A node's address.
+        /// Returns the IP address that the node listens on.
         String host(int node);
 
-        /// Words that start a command there.
+        /// Returns the words to prepend to the node's `weir server` command.
         List<String> commandPrefix(int node);
 
-        /// Further lines of its file.
+        /// Returns additional lines for the node's configuration file.
         String extraConfig(int node);
 
-        /// The name by which other nodes reach it.
+        /// Returns the host name that other nodes use to connect to the node.
         default String peerName(int node) {
             return host(node);
         }
     }
 
-    /// Loopback.
+    /// Runs all nodes on the loopback interface.
     static final NodeEnvironment LOOPBACK = new LoopbackEnvironment();
 
-    /// Loopback, and whatever else a test wants.
+    /// Runs all nodes on the loopback interface. Tests override individual methods.
     static class LoopbackEnvironment implements NodeEnvironment {
 
         @Override
@@ -85,7 +87,8 @@ final class ProcessCluster implements AutoCloseable {
         this.environment = environment;
     }
 
-    /// A cluster of voters that are brokers too, formatted, started, ready.
+    /// Formats and starts `size` nodes that are both voters and brokers, and waits until they are
+    /// ready.
     static ProcessCluster start(Path directory, int size) {
         return start(directory, size, LOOPBACK);
     }
@@ -109,7 +112,7 @@ final class ProcessCluster implements AutoCloseable {
         }
     }
 
-    /// Writes a file, formats.
+    /// Writes a voter's configuration file and formats its directories.
     ///
     /// @return the entry for `quorum.voters`
     private String addVoter(int id) {
@@ -122,7 +125,7 @@ final class ProcessCluster implements AutoCloseable {
         return formatted.get("voter").getAsString();
     }
 
-    /// A broker that is no voter, formatted, started, ready.
+    /// Formats and starts a broker that is not a voter, and waits until it is ready.
     ClusterNodeProcess addBroker(int id) {
         var node = writeConfig(id);
         var bootstrap =
@@ -188,15 +191,16 @@ final class ProcessCluster implements AutoCloseable {
         }
     }
 
-    /// A port that is free now, never the same one twice. Below the ranges that the system gives to
-    /// outgoing connections, and a quorum to itself: they could take it before a node does.
+    /// Returns a port that is currently free, cycling through 10000 to 19999. This is below the
+    /// ephemeral ports and the ports that a quorum chooses for itself, either of which could be
+    /// taken before the node binds it.
     static int freePort() {
         while (true) {
             int port = 10_000 + Math.floorMod(NEXT_PORT.getAndIncrement(), 10_000);
             try (var socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
                 return socket.getLocalPort();
             } catch (IOException _) {
-                // Taken: try the next one.
+                // The port is in use; try the next one.
             }
         }
     }
@@ -217,24 +221,24 @@ final class ProcessCluster implements AutoCloseable {
         return List.copyOf(nodes.values());
     }
 
-    /// Where a voter talks to the others.
+    /// Returns the address of a voter's quorum listener.
     String quorumAddress(int id) {
         return environment.host(id) + ":" + quorumPorts.get(id);
     }
 
-    /// All nodes' addresses.
+    /// Returns the comma-separated client addresses of all nodes.
     String bootstrap() {
         return nodes.values().stream()
                 .map(ClusterNodeProcess::address)
                 .collect(Collectors.joining(","));
     }
 
-    /// A client that knows all nodes.
+    /// Creates a client that bootstraps from all nodes.
     WeirClient connect() {
         return WeirClient.connect(connection());
     }
 
-    /// How a client that knows all nodes connects.
+    /// Returns a connection configuration that bootstraps from all nodes.
     ConnectionConfig connection() {
         return ConnectionConfig.of(bootstrap());
     }
@@ -250,8 +254,8 @@ final class ProcessCluster implements AutoCloseable {
         return all.toArray(String[]::new);
     }
 
-    /// Makes a topic of three replicas a partition and waits until all are in sync, and every node
-    /// knows it.
+    /// Creates a topic with replication factor 3, and waits until all replicas are in sync and
+    /// every running node has the topic's metadata.
     void createTopic(WeirClient client, String topic, int partitions) {
         client.admin().createTopic(new NewTopic(topic, partitions, 3, Map.of()), false);
         awaitInSync(client, topic);
@@ -259,17 +263,17 @@ final class ProcessCluster implements AutoCloseable {
             if (node.isAlive()) {
                 try (var nodeClient = WeirClient.connect(ConnectionConfig.of(node.address()))) {
                     AwaitCondition.until(
-                            "node %d knows topic %s".formatted(node.id(), topic),
+                            "node %d has the metadata of topic %s".formatted(node.id(), topic),
                             () -> !partitions(nodeClient, topic).isEmpty());
                 }
             }
         }
     }
 
-    /// Makes topics until one's first partition has such a leader.
+    /// Creates single-partition topics until the leader of one is, or is not, the active
+    /// controller.
     ///
-    /// @param isLedByController whether the leader is the active controller
-    /// @return the topic's name
+    /// @return the name of that topic
     String createTopicLedBy(WeirClient client, String name, boolean isLedByController) {
         for (var i = 1; i <= 12; i++) {
             var topic = name + "-" + i;
@@ -278,7 +282,7 @@ final class ProcessCluster implements AutoCloseable {
                 return topic;
             }
         }
-        throw new AssertionError("no topic has the leader that is wanted");
+        throw new AssertionError("none of the created topics has the required leader");
     }
 
     /// Waits until every replica of a topic is in sync.
@@ -294,7 +298,7 @@ final class ProcessCluster implements AutoCloseable {
                                                                 == partition.replicas().size()));
     }
 
-    /// Waits until every node that runs is registered and unfenced, and a controller is active.
+    /// Waits until a controller is active and exactly the running nodes are unfenced.
     void awaitServing(WeirClient client) {
         var alive =
                 nodes.values().stream()
@@ -318,7 +322,7 @@ final class ProcessCluster implements AutoCloseable {
         return client.admin().describeTopic(topic).partitions();
     }
 
-    /// Who leads.
+    /// Waits until the partition has a leader and returns its node id.
     int leader(WeirClient client, String topic, int partition) {
         var leader = new OptionalInt[] {OptionalInt.empty()};
         AwaitCondition.until(
@@ -330,7 +334,7 @@ final class ProcessCluster implements AutoCloseable {
         return leader[0].getAsInt();
     }
 
-    /// The active controller.
+    /// Waits until a controller is active and returns its node id.
     int controller(WeirClient client) {
         var controller = new OptionalInt[] {OptionalInt.empty()};
         AwaitCondition.until(
@@ -342,13 +346,13 @@ final class ProcessCluster implements AutoCloseable {
         return controller[0].getAsInt();
     }
 
-    /// Starts a node that ended, and waits.
+    /// Starts a node that has exited and waits until it is ready.
     void restart(int id) {
         node(id).start();
         node(id).awaitReady();
     }
 
-    /// SIGTERM to all, then waits for all.
+    /// Sends SIGTERM to all nodes and then waits for them to exit.
     void terminateAll() {
         nodes.values().forEach(ClusterNodeProcess::signalTerminate);
         nodes.values().forEach(ClusterNodeProcess::awaitExit);

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
+/// Tests `weir quickstart` with a given file and with its built-in text.
 class QuickstartIT {
 
     @Test

@@ -13,8 +13,9 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 
-/// A connection that sends Kafka requests of one API to one node, and reads responses only when
-/// asked to. Its receive buffer is small, so unread responses stay in the node's memory.
+/// A socket that sends Kafka requests of one API to one node, and reads a response only when
+/// [#receive] is called. Its receive buffer is small, so unread responses stay in the node's
+/// memory.
 final class RawKafkaConnection implements AutoCloseable {
 
     private final Socket socket = new Socket();

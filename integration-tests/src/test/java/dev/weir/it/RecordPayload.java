@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
-/// Values that say which record they are: producer, number, then bytes that follow from these.
+/// Encodes and decodes self-identifying record values. A value consists of the producer id, the
+/// record number, and pseudo-random bytes that are derived from both.
 final class RecordPayload {
 
     static final int MIN_BYTES = Integer.BYTES + Long.BYTES;
@@ -26,7 +27,7 @@ final class RecordPayload {
         return value;
     }
 
-    /// Which record a value says it is; that of nobody if it is no such value.
+    /// Returns the id in a value, or `(-1, -1)` if the value is null or too short.
     static RecordId idOf(@Nullable ByteBuffer value) {
         return value == null || value.remaining() < MIN_BYTES
                 ? new RecordId(-1, -1)

@@ -30,7 +30,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
-/// Nodes that lose their disk, as docs/operations.md has them replaced, while clients go on.
+/// Tests nodes whose disk is wiped or restored from an old backup. Wiped nodes are replaced under
+/// load, following docs/guides/operations.md.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("long")
 class ReplacedDiskIT {
@@ -82,25 +83,26 @@ class ReplacedDiskIT {
         cluster.createTopic(client, "voter", 4);
         var node = cluster.node(VOTER);
         try (var load = VerifiableWorkload.start("voter", 4, cluster.connection())) {
-            // Given a node without what it had promised to remember
+            // Given a voter that has lost its log and its vote
             node.kill();
             node.wipe();
 
-            // Then it is refused
+            // Then it fails to start
             assertStartFails(node);
             load.awaitMore(100);
 
-            // And when it has an identity of its own again
+            // When it is formatted with a new directory id
             var voter = node.format("--cluster-id", cluster.clusterId()).get("voter").getAsString();
             node.start();
 
-            // Then it waits, and says for what
+            // Then it waits to be added, and logs the command that adds it
             AwaitCondition.until(
-                    "the line that adds it",
+                    "the node logs the add-voter command",
                     () -> node.logText().contains("weir cluster add-voter " + voter));
             assertThat(voters()).hasSize(3).doesNotContain(voter);
 
-            // And it votes and fills up when an operator put it in the lost one's place
+            // And it becomes a voter and catches up once an operator has replaced the old voter
+            // with it
             cluster.run("cluster", "remove-voter", String.valueOf(VOTER)).assertSucceeded();
             cluster.run("cluster", "add-voter", voter).assertSucceeded();
             node.awaitReady();
@@ -114,7 +116,7 @@ class ReplacedDiskIT {
 
     @Test
     void nodeRestoredFromOldBackupCausesNoDataLoss() throws IOException {
-        // Given a partition on two nodes, of which one is no voter
+        // Given a partition with two replicas, one of them on a node that is not a voter
         var settings = Map.of("min.insync.replicas", "2");
         client.admin().createTopic(new NewTopic("copied", 4, 2, settings), false);
         cluster.awaitInSync(client, "copied");
@@ -128,7 +130,7 @@ class ReplacedDiskIT {
         var node = cluster.node(BROKER);
         var copy = node.home().resolve("copy");
 
-        // And a copy of that one's directory that lacks half of the records
+        // And a backup of that node's data directory that lacks half of the records
         produce(partition.partition(), 0, 100);
         assertThat(node.terminate()).isZero();
         copy(node.dataDir(), copy);
@@ -136,7 +138,7 @@ class ReplacedDiskIT {
         cluster.awaitInSync(client, "copied");
         produce(partition.partition(), 100, 200);
 
-        // When all stop, and it is back with the copy before the other one is
+        // When all nodes stop, and that node restarts from the backup before the other replica does
         cluster.terminateAll();
         node.wipe();
         copy(copy, node.dataDir());
@@ -146,7 +148,7 @@ class ReplacedDiskIT {
         cluster.restart(other);
         cluster.awaitInSync(client, "copied");
 
-        // Then every acknowledged record is there
+        // Then no acknowledged record is lost
         var expected = IntStream.range(0, 200).mapToObj(i -> "record " + i).toList();
         assertThat(read(partition.partition(), 200)).isEqualTo(expected);
         assertThat(node.logText()).containsOnlyOnce("is an older copy");

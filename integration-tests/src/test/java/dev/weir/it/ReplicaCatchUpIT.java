@@ -23,7 +23,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicReference;
 
-/// Much data on three nodes: a text, and a node that was away while others wrote.
+/// Tests replication of large amounts of data on three nodes: a text that is produced during a
+/// failover, and a follower that catches up after an outage.
 @Order(1)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("long")
@@ -53,26 +54,27 @@ class ReplicaCatchUpIT {
         var text = SampleText.ofLines(LINES);
         cluster.createTopic(client, "text", 1);
 
-        // Given a producer that has half of the text, of which some is acknowledged
+        // Given a producer that has read half of the text, some of which is acknowledged
         var producer = CliRunner.start(cluster.withBootstrap("produce", "text"));
         var out = CliRunner.read(producer.getInputStream());
         var err = CliRunner.read(producer.getErrorStream());
         var half = text.length / 2;
         CliRunner.write(producer.getOutputStream(), text, 0, half);
-        AwaitCondition.until("a part of the text", () -> highWatermark("text") > LINES / 10);
+        AwaitCondition.until(
+                "part of the text is committed", () -> highWatermark("text") > LINES / 10);
 
         try (var _ = VerifiableWorkload.startInBackground(cluster, client)) {
-            // When the leader dies while the producer goes on
+            // When the leader is killed while the producer keeps running
             var leader = cluster.leader(client, "text", 0);
             cluster.node(leader).kill();
             CliRunner.write(producer.getOutputStream(), text, half, text.length);
             CliRunner.close(producer.getOutputStream());
             CliRunner.await(producer, out, err).assertSucceeded();
 
-            // Then every line is there once, in its place
+            // Then every line is stored exactly once, in order
             assertTextIs(text);
 
-            // And when all three have died and are back
+            // When all three nodes are killed and restarted
             cluster.restart(leader);
             cluster.awaitInSync(client, "text");
             cluster.nodes().forEach(ClusterNodeProcess::signalKill);
@@ -82,7 +84,7 @@ class ReplicaCatchUpIT {
             cluster.awaitServing(client);
         }
 
-        // Then it still is
+        // Then the text is still intact
         assertTextIs(text);
         cluster.awaitInSync(client, "text");
     }
@@ -107,25 +109,27 @@ class ReplicaCatchUpIT {
         otherNodes.remove(offlineNode);
 
         try (var load = VerifiableWorkload.start("steady", 3, cluster.connection())) {
-            // Given a node that is away while 200 MB are written
+            // Given a node that is down while 200 MB are written
             cluster.node(offlineNode).kill();
             load.awaitMore(100);
             produceBulk();
 
-            // When it comes back
+            // When it restarts
             cluster.node(offlineNode).start();
 
-            // Then the others stay in sync with each other until it is in sync too
+            // Then the other nodes stay in the ISR while it catches up
             AwaitCondition.until(
-                    "the refill",
+                    "the restarted node catches up",
                     () -> isCaughtUp("bulk", otherNodes) && isCaughtUp("steady", otherNodes));
             load.awaitMore(100);
             load.stopAndVerify();
         }
-        AwaitCondition.until("all bulk records", () -> highWatermark("bulk") == RECORDS);
+        AwaitCondition.until(
+                "all bulk records are committed", () -> highWatermark("bulk") == RECORDS);
     }
 
-    /// Demands on the way that those who never left are in the ISR.
+    /// Returns whether every ISR is complete. Also asserts that `otherNodes` are still in every
+    /// ISR.
     private boolean isCaughtUp(String topic, Set<Integer> otherNodes) {
         var partitions = ProcessCluster.partitions(client, topic);
         for (var partition : partitions) {

@@ -52,8 +52,9 @@ final class ReplicaConsistencyChecker {
         return replica;
     }
 
-    /// Returns a line for each corrupt file, each replica that ends before `endOffset` (exclusive),
-    /// and each that differs from the replica of the lowest node id below that offset.
+    /// Returns a message for each corrupt file, each replica that does not reach `endOffset`
+    /// (exclusive), and each replica that differs below that offset from the replica on the lowest
+    /// node id.
     static List<String> check(Map<Integer, Replica> replicasByNode, long endOffset) {
         var sorted = new TreeMap<>(replicasByNode);
         var reference = below(sorted.firstEntry().getValue(), endOffset);

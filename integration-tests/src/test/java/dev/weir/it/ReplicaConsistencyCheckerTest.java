@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.Map;
 
+/// Tests [ReplicaConsistencyChecker] with handwritten lists of batches.
 class ReplicaConsistencyCheckerTest {
 
     private static final Batch FIRST = new Batch(0, 3, 1, 11);

@@ -11,6 +11,8 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
+/// Tests that packing the same jars in a different directory produces a byte-identical `weir`
+/// binary.
 @Order(1)
 @Tag("long")
 class ReproducibleBinaryIT {
@@ -19,7 +21,7 @@ class ReproducibleBinaryIT {
 
     @Test
     void repackingSameJarsProducesIdenticalBinary() throws Exception {
-        // Given the same jars in a tree of another name
+        // Given the same jars in a different directory
         var built = Path.of("../broker-node").toRealPath();
         var module = otherDirectory.resolve("broker-node");
         Files.createDirectories(module.resolve("target"));
@@ -36,7 +38,8 @@ class ReproducibleBinaryIT {
         var pack = module.resolve("src/main/sh/pack.sh").toString();
         ShellCommand.run("sh", pack, System.getProperty("java.home"), module.toString());
 
-        // Then the program is the same, and so is the file
+        // Then the binaries are identical. If not, the unpacked contents are compared to show the
+        // difference.
         var repacked = module.resolve("target/weir");
         if (Files.mismatch(repacked, WeirBinary.FILE) != -1) {
             var first = unpack(WeirBinary.FILE, "first");
@@ -46,7 +49,7 @@ class ReproducibleBinaryIT {
         assertThat(Files.mismatch(repacked, WeirBinary.FILE)).isEqualTo(-1);
     }
 
-    /// Where it can be looked at afterwards.
+    /// Unpacks a binary under `target/reproducible`, where it can be inspected after a failure.
     private static String unpack(Path file, String name) {
         var directory = Path.of("target/reproducible", name).toAbsolutePath().toString();
         ShellCommand.run("rm", "-rf", directory);

@@ -4,8 +4,8 @@ package dev.weir.it;
 import java.io.ByteArrayOutputStream;
 import java.util.Random;
 
-/// A text that is the same at every run: words, empty lines, long lines, carriage returns, tabs,
-/// zero bytes, bytes that are no UTF-8. Every line ends with a newline.
+/// Generates deterministic test input with short, empty and very long lines, including carriage
+/// returns, tabs, zero bytes and invalid UTF-8. Every line ends with a newline.
 final class SampleText {
 
     private static final int EMPTY_EVERY = 97;
@@ -15,7 +15,6 @@ final class SampleText {
 
     private SampleText() {}
 
-    /// @param lines how many
     static byte[] ofLines(int lines) {
         var random = new Random(20);
         var text = new ByteArrayOutputStream(lines * 60);

@@ -8,25 +8,21 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/// Commands of the system.
+/// Runs operating system commands for tests.
 final class ShellCommand {
 
     private ShellCommand() {}
 
-    /// Runs one to its end; it must succeed.
-    ///
-    /// @return what it printed
+    /// Runs a command, asserts that it succeeds, and returns its standard output and error.
     static String run(String... command) {
         var result = execute(command);
         assertThat(result.exitCode())
-                .as("%s said: %s", String.join(" ", command), result.output())
+                .as("exit code of %s; output: %s", String.join(" ", command), result.output())
                 .isZero();
         return result.output();
     }
 
-    /// Runs one to its end, however that is.
-    ///
-    /// @return what it printed
+    /// Runs a command and returns its standard output and error, ignoring the exit code.
     static String output(String... command) {
         return execute(command).output();
     }

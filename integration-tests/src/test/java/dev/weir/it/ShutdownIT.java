@@ -13,7 +13,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 
-/// A node stops in order, also if its peers stop at the same time or its log is not read.
+/// Tests that a node shuts down cleanly, even if its peers stop at the same time or its log output
+/// is blocked.
 @Tag("long")
 class ShutdownIT {
 

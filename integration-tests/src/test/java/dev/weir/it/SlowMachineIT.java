@@ -52,7 +52,7 @@ class SlowMachineIT {
     void devClusterAcknowledgesRecordsBesideBusyLoops() throws IOException {
         var processes = new ArrayList<Process>();
         try {
-            // A loop ends with this JVM, even if the test is killed.
+            // Each busy loop exits with this JVM, even if the test is killed.
             var loop = "while kill -0 " + ProcessHandle.current().pid() + "; do :; done";
             for (int i = 0; i < BUSY_LOOPS; i++) {
                 processes.add(startOnTwoCores(new ProcessBuilder("sh", "-c", loop)));
@@ -213,7 +213,7 @@ class SlowMachineIT {
     /// @param longestGapMs the longest time without any acknowledgement
     private record Result(long longestGapMs, long elections) {}
 
-    /// Runs a scenario under load, and then checks that nothing was lost and no client saw an
+    /// Runs a scenario under load, and then checks that no record was lost and no client saw an
     /// error.
     private void withLoad(Scenario scenario) {
         var disks = DiskFaultInjector.compile(directory, 3);

@@ -20,12 +20,15 @@ import java.util.Comparator;
 import java.util.UUID;
 import java.util.regex.Pattern;
 
+/// Tests how `weir dev`, `weir server` and `weir format` start and stop, and the errors that
+/// commands print for invalid configurations, directories and arguments.
 class StartupIT {
 
     /// The warnings that a correctly configured node logs on a busy machine.
     private static final Pattern SLOW_MACHINE =
             Pattern.compile(
-                    "stood still for|work has been waiting for|not ready after|does not get done");
+                    "was paused for|task has been waiting for|not ready after|is not making"
+                            + " progress");
 
     @TempDir Path directory;
 
@@ -62,7 +65,7 @@ class StartupIT {
             node.killNode();
 
             assertThat(node.stop()).isZero();
-            assertThat(node.devErr()).contains("ended", "weir server --config " + node.config());
+            assertThat(node.devErr()).contains("exited", "weir server --config " + node.config());
         }
     }
 
@@ -104,7 +107,7 @@ class StartupIT {
 
         var line = CliRunner.run("format", "--config", config.toString()).assertFailedWithOneLine();
 
-        assertThat(line).contains("formatted already", "weir server").doesNotContain("unexpected");
+        assertThat(line).contains("already formatted", "weir server").doesNotContain("unexpected");
     }
 
     @Test
@@ -150,7 +153,7 @@ class StartupIT {
         var err = CliRunner.read(server.getErrorStream());
         try (var out = new BufferedReader(server.inputReader(UTF_8))) {
             assertThat(out.readLine()).contains("\"ready\":true");
-            // Not Process.destroy, which closes the streams as well.
+            // Process.destroy would also close the process's streams.
             server.toHandle().destroy();
             assertThat(server.waitFor(CliRunner.TIMEOUT)).isTrue();
         } finally {
@@ -167,7 +170,7 @@ class StartupIT {
                                                         && !SLOW_MACHINE.matcher(line).find()))
                 .singleElement()
                 .asString()
-                .contains("listen.address=0.0.0.0:%d is not on loopback".formatted(port));
+                .contains("listen.address=0.0.0.0:%d is not a loopback address".formatted(port));
     }
 
     @Test

@@ -12,6 +12,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 
+/// Tests that `weir consume` returns what `weir produce` wrote, with various options, against a
+/// real node.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class TextRoundTripIT {
 

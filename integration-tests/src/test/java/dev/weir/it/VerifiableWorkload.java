@@ -29,11 +29,11 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Clients that write and read all partitions of a topic while a test injects faults.
-/// [#stopAndVerify] checks their [ClientHistory], and that the [WorkloadHealthMonitor] saw no green
-/// health during an outage.
+/// Runs clients that write and read all partitions of a topic while a test injects faults.
+/// [#stopAndVerify] checks their [ClientHistory], and that no node reported the cluster as healthy
+/// during an outage (see [WorkloadHealthMonitor]).
 ///
-/// Not thread-safe. Each producer, reader and group member runs on a thread of its own.
+/// Not thread-safe. Each producer, reader and group member runs on its own thread.
 final class VerifiableWorkload implements AutoCloseable {
 
     /// The racks of the nodes of a [ProcessCluster].
@@ -42,16 +42,16 @@ final class VerifiableWorkload implements AutoCloseable {
     /// How many problems of one kind a failure message shows.
     private static final int MAX_PROBLEMS_SHOWN = 20;
 
-    /// How fast each producer sends, and how long the load waits for the cluster.
+    /// How fast each producer sends, and how long the workload waits for the cluster.
     ///
     /// @param burst how many records are sent to one partition after each `interval`
-    /// @param timeout the limit of every wait; the delivery timeout is twice as long
+    /// @param timeout the timeout of every wait; the delivery timeout is twice as long
     record Pace(int burst, Duration interval, Duration timeout) {
         static final Pace DEFAULT =
                 new Pace(1, Duration.ofMillis(4), AwaitCondition.DEFAULT_TIMEOUT);
     }
 
-    /// The observations of a load.
+    /// The observations and violations of a finished workload.
     ///
     /// @param errors failures that clients reported to the application
     record Result(
@@ -84,9 +84,9 @@ final class VerifiableWorkload implements AutoCloseable {
     private volatile @Nullable Map<TopicPartition, Long> ends;
     private boolean isStopped;
 
-    /// Creates a load without clients and starts to monitor all registered nodes.
+    /// Creates a workload without clients and starts to monitor the health of all registered nodes.
     ///
-    /// @param connection is used to find the nodes and to read everything back
+    /// @param connection used to find the nodes and to read the topic back
     VerifiableWorkload(String topic, int partitions, ConnectionConfig connection, Pace pace) {
         this.topic = topic;
         this.partitions = partitions;
@@ -105,8 +105,9 @@ final class VerifiableWorkload implements AutoCloseable {
         this.monitor = new WorkloadHealthMonitor(addresses, recorder);
     }
 
-    /// Starts one of Weir's clients for each connection, with a producer and a reader. One that
-    /// connects to leaders also has a reader in every rack. Returns when records are acknowledged.
+    /// Starts a workload with a Weir producer and reader for each connection. A connection with
+    /// direct routing also gets a reader in every rack. Returns once records are being
+    /// acknowledged.
     static VerifiableWorkload start(String topic, int partitions, ConnectionConfig... connections) {
         var load = new VerifiableWorkload(topic, partitions, connections[0], Pace.DEFAULT);
         for (var connection : connections) {
@@ -121,8 +122,9 @@ final class VerifiableWorkload implements AutoCloseable {
         return load;
     }
 
-    /// Applies the health rule to a test that has clients of its own. Writes and reads 20 records a
-    /// second on a separate topic with one partition for each node. [#close] asserts the rule.
+    /// Starts a light workload that detects false health reports in a test that has its own
+    /// clients. It writes and reads 20 records a second on a separate topic with one partition per
+    /// node. [#close] asserts that health was never green during an outage.
     static VerifiableWorkload startInBackground(ProcessCluster cluster, WeirClient admin) {
         var topic = "background";
         int partitions = cluster.nodes().size();
@@ -136,7 +138,7 @@ final class VerifiableWorkload implements AutoCloseable {
         return load;
     }
 
-    /// Starts a producer. The load closes the client, here and in the other `add` methods.
+    /// Starts a producer. The workload closes the client, here and in the other `add` methods.
     void addProducer(WorkloadClient client) {
         producers.add(startThread("producer", client, () -> produce(client)));
     }
@@ -218,35 +220,36 @@ final class VerifiableWorkload implements AutoCloseable {
                 () -> acknowledged() >= target);
     }
 
-    /// Whether every partition has acknowledged a record after `timeNs` of [System#nanoTime].
+    /// Returns whether every partition has acknowledged a record after `timeNs`, a value of
+    /// [System#nanoTime].
     boolean hasEveryPartitionAcknowledgedSince(long timeNs) {
         return IntStream.range(0, partitions)
                 .allMatch(partition -> recorder.hasAcknowledgedSince(partition, timeNs));
     }
 
-    /// The number of acknowledged records.
+    /// Returns the number of acknowledged records.
     long acknowledged() {
         return recorder.acknowledged();
     }
 
-    /// Longest time between two acknowledgements since the last call.
+    /// Returns the longest time between two consecutive acknowledgements since the previous call.
     long takeLongestGapMs() {
         return recorder.takeLongestGapMs();
     }
 
-    /// Longest time between two acknowledgements of one partition, whichever that was, since the
-    /// last call.
+    /// Returns the longest time between two consecutive acknowledgements of the same partition
+    /// since the previous call.
     long takeLongestPartitionGapMs() {
         return recorder.takeLongestPartitionGapMs();
     }
 
-    /// The violations that the [WorkloadHealthMonitor] has found so far.
+    /// Returns the violations that the [WorkloadHealthMonitor] has found so far.
     List<String> healthViolations() {
         return monitor.violations();
     }
 
-    /// Stops the load, and asserts that the cluster kept its guarantees and that no client saw an
-    /// error.
+    /// Stops the workload, and asserts that the cluster kept its guarantees and that no client saw
+    /// an error.
     void stopAndVerify() {
         var result = stop();
         result.assertNoViolations();
@@ -268,11 +271,11 @@ final class VerifiableWorkload implements AutoCloseable {
             isConsuming = false;
             join(members, pace.timeout);
             AwaitCondition.until(
-                    "a response to a request for health",
+                    "a response to a health request",
                     pace.timeout,
                     () -> monitor.counts().green() + monitor.counts().notGreen() > 0);
             monitor.close();
-            // A probe of the monitor may have moved an end.
+            // A write probe of the health monitor may have advanced an end offset.
             endOffsets(reader).forEach((each, end) -> stored.put(each, readAll(reader, each, end)));
         }
         var history = recorder.history(stored);
@@ -302,7 +305,7 @@ final class VerifiableWorkload implements AutoCloseable {
     private Map<TopicPartition, Long> endOffsets(Reader reader) {
         var known = new HashMap<TopicPartition, Long>();
         AwaitCondition.until(
-                "the partitions' ends",
+                "the end offsets of the partitions",
                 pace.timeout,
                 () -> {
                     for (var i = 0; i < partitions; i++) {
@@ -351,7 +354,8 @@ final class VerifiableWorkload implements AutoCloseable {
         return problems.subList(0, Math.min(MAX_PROBLEMS_SHOWN, problems.size()));
     }
 
-    /// Also asserts the health rule if [#stop] has not returned a result, so no test can skip it.
+    /// Stops all clients. Unless [#stop] has returned a result, also asserts that health was never
+    /// green during an outage, so that no test can skip this check.
     @Override
     public void close() {
         isSending = false;
@@ -359,7 +363,7 @@ final class VerifiableWorkload implements AutoCloseable {
         monitor.close();
         clients.forEach(WorkloadClient::close);
         adminClient.close();
-        // After a failed test, Kafka's clients would keep connecting to addresses that are gone.
+        // After a failed test, Kafka's clients would otherwise keep reconnecting to stopped nodes.
         var threads = Stream.of(producers, readers, members).flatMap(List::stream).toList();
         AwaitCondition.until(
                 "the clients stop",

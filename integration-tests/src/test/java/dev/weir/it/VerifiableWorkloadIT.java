@@ -22,7 +22,7 @@ class VerifiableWorkloadIT {
     void loadFailsIfHealthStaysGreenWhileAllWritesAreRejected(@TempDir Path directory) {
         try (var cluster = ProcessCluster.start(directory, 1);
                 var client = cluster.connect()) {
-            // A compacted topic rejects the load's records, which have no keys.
+            // A compacted topic rejects the workload's records, which have no keys.
             var topic = new NewTopic("table", 1, 1, Map.of("cleanup.policy", "compact"));
             client.admin().createTopic(topic, false);
             var pace =

@@ -10,12 +10,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// The one-file program of the build, in an environment that holds nothing but what is given.
+/// Runs the built single-file `weir` binary in a minimal environment: a `PATH` with only the
+/// required tools, and the variables that the test passes.
 final class WeirBinary {
 
     static final Path FILE = Path.of("../broker-node/target/weir").toAbsolutePath().normalize();
 
-    /// What a host must have: a shell, tar, gzip, and of coreutils these.
+    /// The tools that the binary requires on a host: a shell, tar, gzip and some of coreutils.
     private static final List<String> TOOLS =
             List.of(
                     "sh", "tar", "gzip", "chmod", "id", "mkdir", "mktemp", "mv", "rm", "stat",
@@ -29,7 +30,8 @@ final class WeirBinary {
         this.barePath = barePath;
     }
 
-    /// @param directory what PATH is: it holds only the tools that a host must have
+    /// @param directory the directory to use as `PATH`; it is filled with links to the required
+    ///   tools
     static WeirBinary withBarePath(Path directory) throws IOException {
         Files.createDirectories(directory);
         for (var tool : TOOLS) {
@@ -40,7 +42,7 @@ final class WeirBinary {
         return new WeirBinary(FILE, directory);
     }
 
-    /// The same environment for another file.
+    /// Returns a runner for another file, with the same `PATH`.
     WeirBinary withFile(Path other) {
         return new WeirBinary(other, barePath);
     }
@@ -51,7 +53,7 @@ final class WeirBinary {
         var builder = new ProcessBuilder(command);
         builder.environment().clear();
         builder.environment().put("PATH", barePath.toString());
-        // Weir may be installed on this machine.
+        // Ignore any Weir installation on this machine.
         builder.environment().put("WEIR_SHARED_DIR", "");
         builder.environment().putAll(environment);
         try {
@@ -61,7 +63,7 @@ final class WeirBinary {
         }
     }
 
-    /// Runs a command to its end.
+    /// Runs a command and waits for it to exit.
     CliRunner.Result run(Map<String, String> environment, String... arguments) {
         return await(start(environment, arguments));
     }

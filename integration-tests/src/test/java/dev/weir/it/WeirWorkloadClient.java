@@ -21,9 +21,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// Weir's Java client as a [WorkloadClient].
+/// Adapts Weir's Java client to [WorkloadClient].
 ///
-/// @param rack where its readers run; empty to read from leaders
+/// @param rack the rack of its readers; empty to read from leaders
 record WeirWorkloadClient(WeirClient client, Compression compression, String rack)
         implements WorkloadClient {
 

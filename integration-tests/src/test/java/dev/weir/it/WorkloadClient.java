@@ -8,8 +8,8 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
 
-/// A configured client library, as a [VerifiableWorkload] uses it. Thread-safe; each object that it
-/// opens is used by one thread.
+/// The interface through which a [VerifiableWorkload] uses a client library, either Weir's or
+/// Kafka's. Thread-safe; each producer or consumer that it opens is used by one thread.
 interface WorkloadClient extends AutoCloseable {
 
     /// How long a poll waits for records.
@@ -21,7 +21,7 @@ interface WorkloadClient extends AutoCloseable {
     /// An idempotent producer with `acks=all`.
     interface Writer extends AutoCloseable {
 
-        /// Sends the record and reports its outcome to it.
+        /// Sends the record asynchronously and reports the outcome to `record`.
         void send(WorkloadRecorder.PendingRecord record);
 
         /// Waits until every record has an outcome.
@@ -43,7 +43,7 @@ interface WorkloadClient extends AutoCloseable {
         void close();
     }
 
-    /// A consumer in a group that commits only when it is told to.
+    /// A group member that commits offsets manually.
     interface Member extends Poller {
 
         /// Commits the next offsets to read, by partition.
@@ -52,12 +52,12 @@ interface WorkloadClient extends AutoCloseable {
         boolean commit(Map<Integer, Long> offsets);
     }
 
-    /// Is notified of rebalances, inside of a member's poll.
+    /// Receives rebalance callbacks during a member's poll.
     interface AssignmentListener {
 
         void onAssigned(Collection<Integer> partitions);
 
-        /// The partitions were revoked or lost.
+        /// Called when partitions are revoked or lost.
         void onRemoved(Collection<Integer> partitions);
     }
 

@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/// One membership of a [VerifiableWorkload]'s consumer in a group, from joining to leaving. It
-/// records its assignments, reads and commits. Not thread-safe.
+/// Runs one group member of a [VerifiableWorkload], from joining to leaving, and records its
+/// assignments, reads and commits. Not thread-safe.
 final class WorkloadGroupMember implements WorkloadClient.AssignmentListener {
 
     private static final long COMMIT_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(250);

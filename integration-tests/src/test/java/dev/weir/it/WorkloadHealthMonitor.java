@@ -36,20 +36,20 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// Asks every node for the cluster's health once a second and applies a [FalseHealthDetector] to
-/// the responses. Every [VerifiableWorkload] has one.
+/// Polls every node for the cluster's health once a second and passes the responses to a
+/// [FalseHealthDetector]. Every [VerifiableWorkload] has one.
 ///
 /// It uses plain gRPC stubs and a new connection after every failure, so neither a client library
-/// nor TCP delays a request after a fault has ended. Probes are part of the load's history.
+/// nor TCP delays a request after a fault has ended. Probes are part of the workload's history.
 /// Thread-safe.
 final class WorkloadHealthMonitor implements AutoCloseable {
 
     private static final Duration INTERVAL = Duration.ofSeconds(1);
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
 
-    /// Numbers of samples, over all nodes.
+    /// Sample counts, summed over all nodes.
     ///
-    /// @param duringOutages answered samples in outages older than
+    /// @param duringOutages the responses received during outages older than
     ///   [FalseHealthDetector#GRACE_PERIOD]
     record Counts(int green, int notGreen, int unanswered, int duringOutages) {}
 
@@ -74,7 +74,7 @@ final class WorkloadHealthMonitor implements AutoCloseable {
         }
     }
 
-    /// Whether `weir cluster health` would exit with 0, with or without `--wait`.
+    /// Returns whether `weir cluster health` would exit with 0, either with or without `--wait`.
     private static boolean isGreen(ExplainClusterResponse response) {
         return response.getStatus() == HealthStatus.HEALTH_STATUS_HEALTHY || response.getReady();
     }
@@ -159,7 +159,8 @@ final class WorkloadHealthMonitor implements AutoCloseable {
             }
         }
 
-        /// Each probe is a producer of its own, because one that timed out may be stored later.
+        /// Writes one record. Each probe has its own producer id, because a probe that timed out
+        /// may be stored after a later one.
         private Optional<String> write(int partition) {
             var pending = recorder.send(partition, new RecordId(recorder.newClientId(), 0));
             var record = NewRecord.newBuilder().setValue(ByteString.copyFrom(pending.value()));

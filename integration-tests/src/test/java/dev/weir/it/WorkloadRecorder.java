@@ -29,7 +29,7 @@ final class WorkloadRecorder {
     private static final AtomicInteger LAST_ID = new AtomicInteger();
     private static final int VALUE_BYTES = 200;
 
-    /// A record that was handed to a client. Its outcome is unknown until one is reported.
+    /// A record that was passed to a producer. Its outcome is unknown until one is reported.
     final class PendingRecord {
 
         private final TopicPartition partition;
@@ -102,7 +102,7 @@ final class WorkloadRecorder {
         return LAST_ID.incrementAndGet();
     }
 
-    /// Must be called before the record is handed to a client.
+    /// Registers a new record. Must be called before the record is passed to a producer.
     PendingRecord send(int partition, RecordId id) {
         var pending = new PendingRecord(partition(partition), id);
         sent.add(pending);
@@ -120,14 +120,14 @@ final class WorkloadRecorder {
 
     /// Records that a group member was assigned a partition.
     ///
-    /// @return the reader id for the records that it gets until it gives the partition up
+    /// @return the reader id for the member's reads until the partition is revoked or lost
     int assigned(String group, int partition) {
         var reader = newClientId();
         assignments.add(new Assignment(group, reader, partition(partition), System.nanoTime()));
         return reader;
     }
 
-    /// Must be called after the commit has returned.
+    /// Records a commit. Must be called after the commit has returned.
     void committed(String group, int partition, long offset, boolean isAcknowledged) {
         commits.add(
                 new Commit(group, partition(partition), offset, isAcknowledged, System.nanoTime()));
@@ -145,7 +145,8 @@ final class WorkloadRecorder {
         return acknowledged.get();
     }
 
-    /// Whether the partition has acknowledged a record after `timeNs` of [System#nanoTime].
+    /// Returns whether the partition has acknowledged a record after `timeNs`, a value of
+    /// [System#nanoTime].
     boolean hasAcknowledgedSince(int partition, long timeNs) {
         var last = lastAckNsByPartition.get(partition);
         return last != null && last.get() != 0 && last.get() - timeNs > 0;

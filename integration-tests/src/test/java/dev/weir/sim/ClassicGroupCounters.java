@@ -4,7 +4,7 @@ package dev.weir.sim;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What landed in a run of classic groups.
+/// Counts the faults and events that occurred in a [ClassicGroupSimulation] run.
 final class ClassicGroupCounters extends SimulationCounters {
 
     long coordinators;
@@ -18,13 +18,13 @@ final class ClassicGroupCounters extends SimulationCounters {
     @Override
     List<String> missingEvents() {
         var missing = new ArrayList<String>();
-        requireNonZero(missing, "change of coordinator", coordinators);
-        requireNonZero(missing, "generation written in part", partialWrites);
+        requireNonZero(missing, "coordinator failover", coordinators);
+        requireNonZero(missing, "partially written generation", partialWrites);
         requireNonZero(missing, "generation", generations);
         requireNonZero(missing, "commit", commits);
-        requireNonZero(missing, "refused commit", rejected);
+        requireNonZero(missing, "rejected commit", rejected);
         requireNonZero(missing, "lost message", lost);
-        requireNonZero(missing, "crash of a member", crashes);
+        requireNonZero(missing, "member crash", crashes);
         return missing;
     }
 }

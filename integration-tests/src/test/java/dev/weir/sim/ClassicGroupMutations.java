@@ -5,26 +5,27 @@ import static dev.weir.sim.Mutation.inClassic;
 
 import java.util.List;
 
-/// Rules of classic groups of which the simulator must see that they are missing.
+/// Bugs that are injected into the classic group coordinator to check that the simulator detects
+/// them.
 final class ClassicGroupMutations {
 
-    /// Seen within a few seeds: part of every build.
+    /// The mutations that are detected within a few seeds. They run in every build.
     static final List<Mutation> QUICK =
             List.of(
                     inClassic(
-                            "a commit of an old generation counts",
+                            "accepts a commit from an old generation",
                             "K",
                             "ClassicGroup",
                             "identity.generation() == rebalance.generation().number()",
                             "identity.generation() >= 0"),
                     inClassic(
-                            "members get their parts before they are written down",
+                            "sends assignments to members before persisting them",
                             "M",
                             "ClassicRebalance",
                             "        state = ClassicGroupState.STABLE;\n        persist(output);",
                             "        state = ClassicGroupState.STABLE;"),
                     inClassic(
-                            "a generation that was written down in part is one",
+                            "treats a partially written generation as complete",
                             "L K",
                             "ClassicRebalance",
                             "} else if (isComplete) {",

@@ -29,13 +29,17 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
-/// One run of one seed of a classic group: the real coordinator, again and again on what its log
-/// kept, and members that share partitions by themselves.
+/// Simulates a consumer group that uses Kafka's classic rebalance protocol, for one seed. The real
+/// coordinator repeatedly fails over and reloads its log, while simulated members compute the
+/// assignment.
 ///
-/// - `K` kept: what was committed goes back by no other member, and by none of an earlier
-///   generation
-/// - `M` memory: a coordinator knows every generation in which a member got its part
-/// - `L`: a while after the last fault each partition has one reader, all of the same generation
+/// It checks these invariants:
+///
+/// - `K`: no other member, and no member of an earlier generation, moves a committed offset
+///   backwards.
+/// - `M`: a new coordinator recovers every generation in which a member received its assignment.
+/// - `L`: some time after the last fault, each partition has exactly one consumer, and all members
+///   are in the same generation.
 final class ClassicGroupSimulation {
 
     static final String GROUP = "g";
@@ -104,7 +108,7 @@ final class ClassicGroupSimulation {
             engine.schedule(1_000, "fault", this::injectRandomFault);
             engine.schedule(HEAL_AT_MS, "heal", this::heal);
             while (engine.step(END_MS)) {
-                // Every event is checked where it happens.
+                // Invariants are checked inside the event handlers.
             }
             checkFinalState();
         } catch (InvariantViolation e) {
@@ -121,7 +125,7 @@ final class ClassicGroupSimulation {
                 engine.events(),
                 engine.hash(),
                 counters,
-                members.size() + " programs",
+                members.size() + " applications",
                 trace);
     }
 
@@ -137,9 +141,9 @@ final class ClassicGroupSimulation {
         return new GroupTime(engine.nowMs(), 1_700_000_000_000L + engine.nowMs());
     }
 
-    /// Asks the coordinator. The question or its answer may be lost.
+    /// Sends a request to the coordinator. The request or its response may be lost.
     ///
-    /// @return the question's number
+    /// @return the request's id
     long send(
             SimulationEngine.Process sender,
             LongFunction<GroupEvent> request,
@@ -152,7 +156,7 @@ final class ClassicGroupSimulation {
         boolean isResponseLost = isFaulty && engine.chance(30);
         engine.schedule(
                 1 + engine.nextInt(30),
-                "question",
+                "request",
                 () -> {
                     waiting.put(
                             call,
@@ -161,7 +165,7 @@ final class ClassicGroupSimulation {
                                     engine.scheduleOn(
                                             sender,
                                             1 + engine.nextInt(30),
-                                            "answer",
+                                            "response",
                                             () -> callback.accept(response));
                                 }
                             });
@@ -199,7 +203,7 @@ final class ClassicGroupSimulation {
         for (var record : records) {
             log.add(record);
             if (record instanceof GroupRecord.GenerationRemoved) {
-                // All had gone, and the group is forgotten.
+                // All members have left and the group is deleted, so generations start again.
                 highestSyncedGeneration = 0;
             }
             if (record instanceof GroupRecord.OffsetSaved(_, var partition, var offset)) {
@@ -210,14 +214,20 @@ final class ClassicGroupSimulation {
                                 && !offset.metadata().equals(before.metadata());
                 if (wentBackwards) {
                     throw new InvariantViolation(
-                            "K", partition + " went back from " + before + " to " + offset);
+                            "K",
+                            "the committed offset of "
+                                    + partition
+                                    + " went back from "
+                                    + before
+                                    + " to "
+                                    + offset);
                 }
                 counters.commits++;
             }
         }
     }
 
-    /// Members get their parts of a generation.
+    /// Tracks the highest generation in which a member received its assignment.
     private void trackSyncedGeneration(GroupEffect effect) {
         if (effect instanceof GroupEffect.ClassicReply(_, ClassicResponse.Synced(var of, _))) {
             counters.generations += of.number() > highestSyncedGeneration ? 1 : 0;
@@ -245,12 +255,13 @@ final class ClassicGroupSimulation {
         }
     }
 
-    /// Another node reads what the log kept of the last lot, and goes on.
+    /// Fails over to a new coordinator, which replays the log. A random prefix of the pending
+    /// records survives.
     private void failOver() {
         int survived = engine.nextInt(pending.size() + 1);
         counters.coordinators++;
         counters.partialWrites += survived > 0 && survived < pending.size() ? 1 : 0;
-        engine.trace("another coordinator; kept " + survived + " of " + pending);
+        engine.trace("coordinator failover; kept " + survived + " of " + pending);
         persist(pending.subList(0, survived));
         pending = List.of();
         epoch++;
@@ -266,7 +277,10 @@ final class ClassicGroupSimulation {
         if (known < highestSyncedGeneration) {
             throw new InvariantViolation(
                     "M",
-                    "members know generation " + highestSyncedGeneration + ", the log " + known);
+                    "members received generation "
+                            + highestSyncedGeneration
+                            + ", but the log only has generation "
+                            + known);
         }
     }
 
@@ -283,12 +297,18 @@ final class ClassicGroupSimulation {
             generations.add(member.generation());
             for (int partition : member.partitions()) {
                 if (!read.add(partition)) {
-                    throw new InvariantViolation("L", partition + " has two readers");
+                    throw new InvariantViolation(
+                            "L", "partition " + partition + " has two consumers");
                 }
             }
         }
         if (read.size() != PARTITIONS || generations.size() != 1) {
-            throw new InvariantViolation("L", read + " are read, in generations " + generations);
+            throw new InvariantViolation(
+                    "L",
+                    "the group did not converge: partitions "
+                            + read
+                            + " are assigned, in generations "
+                            + generations);
         }
     }
 }

@@ -4,7 +4,7 @@ package dev.weir.sim;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What landed in a run of the whole cluster.
+/// Counts the faults and events that occurred in a [ClusterSimulation] run.
 final class ClusterCounters extends SimulationCounters {
 
     long elections;
@@ -66,8 +66,8 @@ final class ClusterCounters extends SimulationCounters {
         requireNonZero(missing, "restart with a new incarnation", newIncarnations);
         requireNonZero(missing, "disk of an earlier process", staleDisks);
         requireNonZero(missing, "disk copied from the last process", staleDisksOfCurrentProcess);
-        requireNonZero(missing, "bit changed on a disk", flippedBits);
-        requireNonZero(missing, "mended place", repairedRanges);
+        requireNonZero(missing, "flipped bit", flippedBits);
+        requireNonZero(missing, "repaired range", repairedRanges);
         requireNonZero(missing, "rejected duplicate", rejectedDuplicates);
         return missing;
     }

@@ -3,7 +3,8 @@ package dev.weir.sim;
 
 import dev.weir.replica.core.ReplicationLane;
 
-/// What goes wrong, and when: never so much that no good copy of a committed record is left.
+/// Injects random faults into a [ClusterSimulation]. It never injects a fault that would destroy
+/// the last intact replica of a committed record.
 final class ClusterFaultInjector {
 
     private final ClusterSimulation simulation;
@@ -117,7 +118,8 @@ final class ClusterFaultInjector {
         node.losePower(mayLoseData && engine.chance(plan.torn()));
         startLater(node);
         if (engine.nextInt(3) == 0) {
-            // Again before the registration that tells of it may have been confirmed.
+            // Crash again, possibly before the registration that reports the power loss is
+            // confirmed.
             engine.schedule(
                     engine.nextInt(400),
                     "second crash",
@@ -157,7 +159,7 @@ final class ClusterFaultInjector {
                 net.block(b, a);
             }
         }
-        engine.schedule(engine.nextInt(6_000), "mend", net::unblockAll);
+        engine.schedule(engine.nextInt(6_000), "unblock", net::unblockAll);
     }
 
     private void wipe(SimNode node) {
@@ -169,8 +171,8 @@ final class ClusterFaultInjector {
         startLater(node);
     }
 
-    /// The next flush of a log fails. After a while an operator looks at the disk, and starts the
-    /// node again.
+    /// Makes the node's next log flush fail. After a delay, an operator repairs the disk and
+    /// restarts the node.
     private void failDisk(SimNode node) {
         if (!node.isUp() || !checker.mayLoseDisk(node)) {
             return;

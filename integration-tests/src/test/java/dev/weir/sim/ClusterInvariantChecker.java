@@ -17,30 +17,31 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 
-/// Judges a run. The first violation ends it.
+/// Checks the safety and liveness invariants of a [ClusterSimulation]. The first violation ends the
+/// run.
 ///
-/// | letter | what must hold |
+/// | id | invariant |
 /// |---|---|
-/// | A1 | what was committed or acknowledged is on every later leader |
-/// | A2 | it never changes |
-/// | B1 | nobody cuts, or has something else than, what is committed |
-/// | B2 | same offset and epoch, same bytes, same epoch before |
-/// | C | high watermarks never fall and never lie beyond a log's end; neither do latest offsets |
-/// | D | only what is committed is read; no reader is out of range, but below a log's start |
-/// | E | one leader an epoch |
-/// | F1 | a record is stored once |
-/// | F2 | sequences of a producer follow each other |
-/// | G | only what is committed is removed from a log's start |
-/// | H | once faults stop, everything heals and every client is answered; also while one node hangs |
-/// | J | records that were deleted are not read again, whoever leads |
-/// | I | a restart keeps what was on stable storage |
-/// | M | what a disk has changed is neither read nor taken by a follower, and all copies become whole |
-/// | Q | every member of ISR and ELR holds everything committed, at the level that counts |
-/// | R | one controller a term, decisions apply to the image they were made on, nobody goes back |
-/// | S | what a leader takes for the ISR of a partition epoch is what was committed |
-/// | T | nobody joins before the start of the leader's epoch |
-/// | U | a duplicate or a clone never displaces a running node, and a restart is never taken for one |
-/// | W | stale and repeated messages change nothing: judged by all of the above |
+/// | A1 | Every later leader has all committed or acknowledged records. |
+/// | A2 | A committed or acknowledged record never changes. |
+/// | B1 | No replica truncates a committed record or holds a different record in its place. |
+/// | B2 | Batches with the same offset and epoch have the same bytes and the same preceding epoch. |
+/// | C | High watermarks and latest offsets never decrease and never exceed the log end offset. |
+/// | D | Only committed records are read. A reader is out of range only below the log start offset. |
+/// | E | Each leader epoch has one leader. |
+/// | F1 | A record is stored only once. |
+/// | F2 | A producer's sequence numbers are consecutive. |
+/// | G | Only committed records are removed from the start of a log. |
+/// | H | Once faults stop, the cluster recovers and every client gets a response, even while one node hangs. |
+/// | J | Deleted records are never read again, under any leader. |
+/// | I | A restart keeps everything that was on stable storage. |
+/// | M | Corrupt data is neither read nor replicated, and all replicas are eventually repaired. |
+/// | Q | Every ISR and ELR member holds all committed records, with the required durability. |
+/// | R | Each term has one controller, decisions apply to the image they were based on, and metadata never goes backwards. |
+/// | S | The ISR that a leader uses for a partition epoch is the committed one. |
+/// | T | No follower joins the ISR before reaching the start of the leader's epoch. |
+/// | U | A duplicate or clone never displaces a running node, and a restart is never mistaken for one. |
+/// | W | Stale and duplicated messages have no effect. The other invariants detect violations. |
 final class ClusterInvariantChecker {
 
     private final ClusterSimulation simulation;
@@ -50,16 +51,18 @@ final class ClusterInvariantChecker {
     private final boolean[] hasLostData;
     private final boolean[] isPowerLossPending;
 
-    /// By node: it lost its power, and all that it had; the cluster cannot know the latter, and
-    /// will count on its copies no more than if it had lost some.
+    /// By node id, whether the node lost power without losing data. The cluster cannot tell that
+    /// nothing was lost, so it treats the node's replicas as if they had lost data.
     private final boolean[] isDistrusted;
 
-    /// By partition, and the epochs of the leaders that were seen to obey.
+    /// By partition, the offset below which records are deleted. `deletedEpochs` has the leader
+    /// epoch in which the deletion was observed.
     private final long[] deletedEnds;
 
     private final int[] deletedEpochs;
 
-    /// The last life that lost data: only the registration of a later one tells of it.
+    /// By node id, the start count of the last process that lost data. Only the registration of a
+    /// later process reports the loss.
     private final long[] lastIncarnationWithLoss;
 
     private final Map<Long, Integer> controllers = new HashMap<>();
@@ -102,7 +105,7 @@ final class ClusterInvariantChecker {
         }
     }
 
-    /// Something threw that must not.
+    /// Records an unexpected exception as a violation.
     void onUnexpectedException(String context, Throwable cause) {
         if (violation == null) {
             violation =
@@ -122,7 +125,7 @@ final class ClusterInvariantChecker {
         checkAfterEvent(node, false);
     }
 
-    /// As [#checkAfterEvent], of a node that broke down in the middle.
+    /// Like [#checkAfterEvent], for a node that crashed in the middle of an event.
     void checkBeforeCrash(SimNode node) {
         checkAfterEvent(node, true);
     }
@@ -151,7 +154,7 @@ final class ClusterInvariantChecker {
         }
     }
 
-    /// Just before a process is gone: what it had reached.
+    /// Records the state of a node's replicas just before its process dies.
     void onProcessDied(SimNode node) {
         isPowerLossPending[node.id()] = false;
         for (var partition : partitions) {
@@ -159,17 +162,17 @@ final class ClusterInvariantChecker {
         }
     }
 
-    /// A process starts that has the node id or an address of a running node.
+    /// Records the start of a process that has the node id or an address of a running node.
     void onDuplicateStarted(UUID incarnation) {
         duplicates.add(incarnation);
     }
 
-    /// The node will lose its power soon.
+    /// Records that the node will soon lose power.
     void onPowerLossScheduled(SimNode node) {
         isPowerLossPending[node.id()] = true;
     }
 
-    /// What was not on stable storage may be gone.
+    /// Records a power loss, in which unflushed data may be lost.
     void onPowerLost(SimNode node) {
         var hadAll = hasAllOnDisk(node);
         if (!hadAll) {
@@ -189,7 +192,7 @@ final class ClusterInvariantChecker {
         }
     }
 
-    /// The disk is an empty one.
+    /// Records that the node's disk was replaced with an empty one.
     void onDiskWiped(SimNode node) {
         markDataLost(node);
         for (var partition : partitions) {
@@ -197,10 +200,11 @@ final class ClusterInvariantChecker {
         }
     }
 
-    /// The disk is what it was earlier.
+    /// Records that the node's disk was restored from an older copy.
     ///
-    /// @param isReported the registration tells of it; otherwise nobody can, and the replicas may
-    ///   lead until another one says that it has more
+    /// @param isReported whether the node's registration reveals this. If not, the rollback is
+    ///   undetectable, and the node's replicas may lead until another replica reports that it has
+    ///   more records.
     void onDiskRestored(SimNode node, boolean isReported) {
         if (isReported) {
             markDataLost(node);
@@ -210,17 +214,19 @@ final class ClusterInvariantChecker {
         }
     }
 
-    /// Whether a node had an old disk that nobody could tell from the right one.
+    /// Returns whether the node ran on an older copy of its disk that could not be told from the
+    /// current one.
     boolean hadStaleDisk(int partition, SimNode node) {
         return partitions[partition].replica(node.id()).hadStaleDisk;
     }
 
-    /// Its disk is about to fail: whatever it holds is not counted on from now.
+    /// Records that the node's disk is about to fail. Its data counts as lost from now on.
     void onDiskFailing(SimNode node) {
         markDataLost(node);
     }
 
-    /// The disk is given back. What it has above its recovery points is not certain.
+    /// Records that the node's disk is back in service. Data above its recovery points is
+    /// unreliable.
     void onDiskRepaired(SimNode node) {
         for (var partition : partitions) {
             partition.replica(node.id()).onRepaired();
@@ -233,14 +239,14 @@ final class ClusterInvariantChecker {
         lastIncarnationWithLoss[node.id()] = node.startCount();
     }
 
-    /// A node lost data, and the metadata has not heard of it yet.
+    /// Returns whether the node lost data and the metadata does not reflect that yet.
     boolean isUnreported(int node) {
         return isUnreported[node];
     }
 
-    // ------------------------------------------------------------------ what may be hurt
+    // ------------------------------------------------------------------ permitted faults
 
-    /// Whether everything in its logs is on stable storage.
+    /// Returns whether everything in the node's logs is on stable storage.
     boolean hasAllOnDisk(SimNode node) {
         for (var partition : partitions) {
             var replica = partition.replica(node.id());
@@ -251,7 +257,7 @@ final class ClusterInvariantChecker {
         return !hasLostData[node.id()];
     }
 
-    /// Whether its partitions acknowledge nothing that is not on stable storage.
+    /// Returns whether the node's partitions acknowledge only records that are on stable storage.
     boolean isSafeWithoutPower(SimNode node) {
         if (simulation.plan().durabilityChange() > 0) {
             return false;
@@ -265,8 +271,8 @@ final class ClusterInvariantChecker {
         return true;
     }
 
-    /// Whether a node may lose its power though the cluster will not count on its copies then: what
-    /// it has is whole, and so is what the others have.
+    /// Returns whether the node may lose power even though the cluster will then distrust its
+    /// replicas. Its logs must be fully flushed, and no node may have corrupt data.
     boolean mayBeDistrusted(SimNode node) {
         return hasAllOnDisk(node)
                 && simulation.nodes().stream()
@@ -277,8 +283,9 @@ final class ClusterInvariantChecker {
         return isSafeWithoutPower(node) || mayLoseDisk(node);
     }
 
-    /// Whether enough good copies are left without this one: fewer than the minimum are hurt at a
-    /// time, and never the last good member of ISR and ELR.
+    /// Returns whether enough intact replicas remain without this node's. Fewer than
+    /// `min.insync.replicas` may be impaired at a time, and never the last intact member of the ISR
+    /// and ELR.
     boolean mayLoseDisk(SimNode node) {
         for (var partition : partitions) {
             var state = partition.state();
@@ -316,7 +323,7 @@ final class ClusterInvariantChecker {
         return true;
     }
 
-    /// Whether some of what a node has of a partition may change.
+    /// Returns whether the node's replica of the partition may be corrupted.
     boolean mayCorrupt(SimNode node, int partition) {
         var state = partitions[partition].state();
         return state != null
@@ -326,17 +333,18 @@ final class ClusterInvariantChecker {
                 && mayLoseDisk(node);
     }
 
-    /// Whether a batch that a disk has is committed, and the node's own copy of it counts.
+    /// Returns whether a batch on the node's disk is committed, and durable in that node's replica.
     boolean isHeldElsewhere(SimNode node, int partition, RecordBatch batch) {
         return partitions[partition].isDurable(node.id(), batch);
     }
 
-    /// A damaged log was taken away, and the replica begins anew.
+    /// Records that a corrupt log was quarantined, so the replica restarts empty.
     void onLogQuarantined(SimNode node, int partition) {
         partitions[partition].replica(node.id()).onWiped();
     }
 
-    /// Whether a node lost data that it does not have again, or has some that changed.
+    /// Returns whether any node has lost data that it has not recovered, is about to lose power, or
+    /// has corrupt data.
     boolean isAnyReplicaImpaired() {
         for (var node : simulation.nodes()) {
             if (hasLostData[node.id()]
@@ -348,7 +356,8 @@ final class ClusterInvariantChecker {
         return false;
     }
 
-    /// The smallest of what the topic began with, what it has now and what it may be about to get.
+    /// Returns the lowest of the topic's initial, current and pending values of
+    /// `min.insync.replicas`.
     int minInsync() {
         int min = simulation.plan().minInsync();
         var now =
@@ -370,7 +379,7 @@ final class ClusterInvariantChecker {
             if (now.isPresent()
                     && !last.map(b -> b.incarnation()).equals(now.map(b -> b.incarnation()))) {
                 if (duplicates.contains(now.get().incarnation())) {
-                    fail("U", "a duplicate is registered: " + now.get().registration());
+                    fail("U", "a duplicate node was registered: " + now.get().registration());
                     return;
                 }
                 var sim = simulation.node(node);
@@ -426,30 +435,41 @@ final class ClusterInvariantChecker {
         return isFsyncConfigured() && !state.fsyncUnproven();
     }
 
-    /// A member's replica lies in a directory that its node has.
+    /// Checks that an ISR or ELR member's replica is in a directory that its node has registered.
     void checkRegisteredDirectory(int node, UUID directory) {
         var broker = simulation.quorum().reference().brokers().broker(node);
         if (broker.isPresent() && !broker.get().registration().directories().contains(directory)) {
-            fail("Q", "node " + node + " is a member with a directory that it has no more");
+            fail(
+                    "Q",
+                    "node "
+                            + node
+                            + " is an ISR or ELR member with a directory that it no longer has");
         }
     }
 
     void onControllerActivated(int node, long term, long activationId) {
         var other = controllers.putIfAbsent(term, node);
         if (other != null && other != node) {
-            fail("R", "nodes " + other + " and " + node + " decide in term " + term);
+            fail(
+                    "R",
+                    "nodes "
+                            + other
+                            + " and "
+                            + node
+                            + " are both active controllers in term "
+                            + term);
         }
     }
 
-    /// A caller was told that something is committed.
+    /// Checks a result that was reported to a caller as committed.
     void onCommitReported(CommandResult result, long offset) {
         var quorum = simulation.quorum();
         if (offset > quorum.committedIndex()) {
-            fail("R", "told committed at " + offset + ", and it is not");
+            fail("R", "offset " + offset + " was reported as committed, but is not");
         } else if (result instanceof CommandResult.PartitionUpdated(var state)
                 && quorum.imageAfter(offset).topics().all().stream()
                         .noneMatch(topic -> topic.partitions().contains(state))) {
-            fail("R", "told a partition's state that is not the one at " + offset);
+            fail("R", "the reported partition state differs from the state at offset " + offset);
         }
     }
 
@@ -463,9 +483,10 @@ final class ClusterInvariantChecker {
         partitions[partition].onRead(node.id(), batch);
     }
 
-    /// The caller was told that everything below an offset is deleted.
+    /// Records that a caller was told that all records below `end` are deleted.
     ///
-    /// @param epoch of the leader that shows it; one before may not have heard of either
+    /// @param epoch the leader epoch in which the deletion was observed; earlier leaders may be
+    ///   unaware of it
     void onRecordsDeleted(int partition, long end, int epoch) {
         if (end > deletedEnds[partition]) {
             deletedEnds[partition] = end;
@@ -473,12 +494,13 @@ final class ClusterInvariantChecker {
         }
     }
 
-    /// Below it a reader that knows this leader epoch is shown nothing.
+    /// Returns the offset below which no record may be returned to a reader that has seen this
+    /// leader epoch.
     long deletedEnd(int partition, int epochSeen) {
         return epochSeen >= deletedEpochs[partition] ? deletedEnds[partition] : 0;
     }
 
-    // ------------------------------------------------------------------ end
+    // ------------------------------------------------------------------ end of the run
 
     void afterEachEvent() {}
 
@@ -493,13 +515,18 @@ final class ClusterInvariantChecker {
         }
         for (var producer : simulation.producers()) {
             if (producer.pendingRecords() > 0) {
-                fail("H", producer.pendingRecords() + " records are still unanswered");
+                fail("H", producer.pendingRecords() + " records are still waiting for a response");
             }
         }
         for (var reader : simulation.readers()) {
             var end = partitions[reader.partition()].committedEnd();
             if (reader.position() < end) {
-                fail("H", "a reader stands at " + reader.position() + " of " + end);
+                fail(
+                        "H",
+                        "a reader stopped at offset "
+                                + reader.position()
+                                + ", before the committed end offset "
+                                + end);
             }
         }
         if (counters.clientOperations < 300) {

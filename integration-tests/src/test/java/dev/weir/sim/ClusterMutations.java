@@ -6,33 +6,34 @@ import static dev.weir.sim.Mutation.inReplica;
 
 import java.util.List;
 
-/// Rules of which the simulator must see that they are missing, at least one for each invariant.
+/// Bugs that are injected into the real sources to check that the cluster simulator detects them.
+/// There is at least one for each invariant.
 final class ClusterMutations {
 
-    /// Seen within a few seeds: part of every build.
+    /// The mutations that are detected within a few seeds. They run in every build.
     static final List<Mutation> QUICK =
             List.of(
                     inReplica(
-                            "commits what is only appended, at durability fsync",
+                            "commits unflushed records with durability fsync",
                             "A1 Q I",
                             "ReplicaOffsets",
                             "return durability == Durability.FSYNC ? durableOffset :"
                                     + " appendedOffset;",
                             "return appendedOffset;"),
                     inReplica(
-                            "acknowledges what is only appended",
+                            "acknowledges records that are appended but not committed",
                             "A1",
                             "ProduceProcessor",
                             "context.highWatermark().offset(), pending -> accept",
                             "context.ends().appended(), pending -> accept"),
                     inReplica(
-                            "acknowledges a duplicate at another offset",
+                            "acknowledges a duplicate with the wrong offset",
                             "A2",
                             "ProduceValidator",
                             "new Decision.Duplicate(baseOffset, maxTimestampMs);",
                             "new Decision.Duplicate(Math.max(0, baseOffset - 1), maxTimestampMs);"),
                     inReplica(
-                            "takes an answer's partition epoch without its ISR",
+                            "applies a response's partition epoch but not its ISR",
                             "S",
                             "CommittedPartitionState",
                             "isr = accepted.isr();",
@@ -44,20 +45,20 @@ final class ClusterMutations {
                             "live(id, partition, partition.elr(), context)",
                             "live(id, partition, partition.replicas(), context)"),
                     inReplica(
-                            "commits with too small an ISR",
+                            "commits records while the ISR is below its minimum size",
                             "A1 A2 Q",
                             "LeaderState",
                             "if (isTooSmall || !committed.elr().isEmpty()) {",
                             "if (committed.isr().isEmpty()) {"),
                     inReplica(
-                            "a diverged log is taken for the leader's",
+                            "treats a diverged log as matching the leader's",
                             "A2 B1 B2 Q",
                             "LogComparison",
                             "return end.leaderEpoch() == lastEpoch && fetchOffset <="
                                     + " end.endOffset()",
                             "return fetchOffset <= logEnd"),
                     inReplica(
-                            "a new follower cuts its log at its high watermark",
+                            "a new follower truncates its log to its high watermark",
                             "B1 Q",
                             "FollowerState",
                             "        this.wasInIsr = isInIsr();\n        open(laneByIsr());",
@@ -66,32 +67,32 @@ final class ClusterMutations {
                                 + "        context.emit(new"
                                 + " ReplicaEffect.TruncateTo(context.highWatermark().offset()));"),
                     inReplica(
-                            "appends a push wherever it begins",
+                            "appends a push regardless of its base offset",
                             "W A2 B1 B2 BROKEN C D H I Q",
                             "FollowerState",
                             "if (push.baseOffset() != context.ends().appended()) {",
                             "if (push.baseOffset() < 0) {"),
                     inReplica(
-                            "a follower's high watermark is what it was told last",
+                            "a follower's high watermark can decrease",
                             "C",
                             "HighWatermark",
                             "offset = Math.max(offset, leaderHighWatermark);",
                             "offset = leaderHighWatermark;"),
                     inReplica(
-                            "a follower shows all that it has",
+                            "a follower serves uncommitted records",
                             "D",
                             "ReplicaStateSnapshot",
                             "? new FetchDecision.Read(highWatermark)\n"
                                     + "                : new FetchDecision.Wait();",
                             "? new FetchDecision.Read(logEndOffset) : new FetchDecision.Wait();"),
                     inReplica(
-                            "a leader answers who knows a newer epoch",
+                            "a leader serves a client that has seen a newer epoch",
                             "C D E",
                             "ReplicaStateSnapshot",
                             "|| isLastResort) && isEpochCurrent(knownEpoch);",
                             "|| isLastResort);"),
                     inReplica(
-                            "shows what is not committed",
+                            "serves uncommitted records",
                             "D",
                             "ReplicaStateSnapshot",
                             "if (offset < highWatermark) {\n"
@@ -99,13 +100,13 @@ final class ClusterMutations {
                             "if (offset < logEndOffset) {\n"
                                     + "            return new FetchDecision.Read(logEndOffset);"),
                     inController(
-                            "a broker that falls silent is not missed",
+                            "does not detect an unresponsive broker",
                             "H",
                             "BrokerHeartbeatManager",
                             "markUnresponsive(entry.getKey(), stream.deadlineMs, brokers);",
                             "lastProbeId++;"),
                     inController(
-                            "a change of leader does not raise the leader epoch",
+                            "a leader change does not increment the leader epoch",
                             "E BROKEN",
                             "PartitionTransitions",
                             "                leader,\n                before.leaderEpoch() + 1,",
@@ -117,7 +118,7 @@ final class ClusterMutations {
                             "new Decision.Duplicate(baseOffset, maxTimestampMs);",
                             "new Decision.Append();"),
                     inReplica(
-                            "takes a sequence with a gap before it",
+                            "accepts a batch after a sequence gap",
                             "F2",
                             "ProduceValidator",
                             "case SequenceCheck.OutOfOrder(int expected) ->",
@@ -125,50 +126,50 @@ final class ClusterMutations {
                                     + " new Decision.Append();\n"
                                     + "            case SequenceCheck.OutOfOrder(int expected) ->"),
                     inReplica(
-                            "never tells an idle follower the high watermark",
+                            "never sends the high watermark to an idle follower",
                             "H",
                             "FollowerSessionManager",
                             "if (needsPush(follower) && idleMs >= IDLE_PUSH_MS) {",
                             "if (isBehind(follower) && idleMs >= IDLE_PUSH_MS) {"),
                     new Mutation(
-                            "a flush proves what was appended while it ran",
+                            "a flush completes without syncing its segments",
                             "I Q BROKEN",
                             "log-engine/src/main/java/dev/weir/log/LogFlush.java",
                             "scope.parts().forEach(SegmentFlush::run);",
                             "scope.parts().size();"),
                     inReplica(
-                            "retention removes what is not committed",
+                            "retention removes uncommitted records",
                             "G BROKEN",
                             "ReplicaStateMachine",
                             "? Math.min(context.highWatermark().offset(),"
                                     + " leader.minDurableOffset())",
                             "? ends.appended() + 0 * leader.minDurableOffset()"),
                     inReplica(
-                            "shows what was deleted, and the log still has",
+                            "serves deleted records that are still in the log",
                             "J",
                             "ReplicaStateSnapshot",
                             "return Math.max(logStartOffset, deletedEndOffset);",
                             "return logStartOffset;"),
                     new Mutation(
-                            "a change of leader forgets what was deleted",
+                            "a leader change loses the deletion boundary",
                             "J R",
                             "metadata-quorum/src/main/java/dev/weir/metadata/record/PartitionState.java",
                             "change.uncleanEpoch(),\n                deleted);",
                             "change.uncleanEpoch(),\n                DeletionBoundary.NONE);"),
                     new Mutation(
-                            "what lies still is read unchecked",
+                            "reads sealed segments without verifying checksums",
                             "M B2 D",
                             "log-engine/src/main/java/dev/weir/log/segment/SegmentReader.java",
                             "if (!range.isIntact(buffer)) {",
                             "if (range.sizeBytes() < 0) {"),
                     new Mutation(
-                            "damage is mended with itself",
+                            "repairs a corrupt range with its own corrupt bytes",
                             "M",
                             "log-engine/src/main/java/dev/weir/log/recovery/LogScrub.java",
                             "? copy(part).filter(",
                             "? copy(part).map(it -> buffer.duplicate()).filter("),
                     new Mutation(
-                            "a log is cut where a disk has changed it",
+                            "recovery truncates a log at a corrupt batch",
                             "I Q",
                             "log-engine/src/main/java/dev/weir/log/recovery/LogRecovery.java",
                             "if (!mayDiscard(rule, scan)) {\n"
@@ -178,9 +179,9 @@ final class ClusterMutations {
                                     + "            throw new LogException.CorruptLogException(\n"
                                     + "                    files.log(base),"),
                     new Mutation(
-                            "a log that was set aside is not filled again",
+                            "a quarantined log is not replicated again",
                             "H M",
-                            "replica-engine/src/main/java/dev/weir/replica/recovery/DamagedCopy.java",
+                            "replica-engine/src/main/java/dev/weir/replica/recovery/QuarantinePolicy.java",
                             "return assignment.leaderId() != PartitionAssignment.NO_LEADER",
                             "return assignment.leaderId() < PartitionAssignment.NO_LEADER"),
                     inController(
@@ -190,13 +191,13 @@ final class ClusterMutations {
                             "if (!command.directories().contains(directory)",
                             "if (command.directories().isEmpty()"),
                     inController(
-                            "a leader's registration leaves its leadership as it was",
+                            "a leader keeps its leadership when it registers again",
                             "E A1 Q H C BROKEN",
                             "RegisterBrokerDecider",
                             "if (state.isLedBy(nodeId)) {",
                             "if (state.isLedBy(nodeId) && state.isr().isEmpty()) {"),
                     inController(
-                            "tells a caller before the log has it",
+                            "responds to a caller before the command is committed",
                             "R",
                             "ActiveController",
                             "pending.propose(batch, encoded.length, new"
@@ -205,7 +206,7 @@ final class ClusterMutations {
                                     + "effects.add(new Reply(id, new CommandOutcome.Committed("
                                     + "result, applied.offset() + 1)));"),
                     inReplica(
-                            "a follower gives up committed records that its leader lacks",
+                            "a follower truncates committed records that its leader lacks",
                             "B1",
                             "ReplicaContext",
                             "return logEnd >= committedEnd || epochBefore(committedEnd) <"
@@ -230,52 +231,54 @@ final class ClusterMutations {
                             "var reachesHighWatermark = end >= context.highWatermark().offset();",
                             "var reachesHighWatermark = end >= 0;"));
 
-    /// Seen within 10,000 seeds: `-Dsim.plants=all`.
+    /// The mutations that are detected within 10,000 seeds. Run them with `-Dsim.mutations=all`.
     ///
-    /// Not here: a leader that counts acknowledgements of any session. What those would let pass is
-    /// held by the lanes, the incarnations in a proposal and the membership lost with a page cache;
-    /// 4,000 seeds do not tell it from the real one. `FollowerSessionManagerTest` has the rule
-    /// itself.
+    /// A leader that counts acknowledgements from any session is not included. The lanes, the
+    /// incarnations in ISR proposals and the loss of membership after a lost page cache mask that
+    /// bug, and 4,000 seeds do not detect it. `FollowerSessionManagerTest` tests the check
+    /// directly.
     static final List<Mutation> RARE =
             List.of(
                     new Mutation(
-                            "files go before the log start is written down",
+                            "deletes segments before the log start offset is checkpointed",
                             "I BROKEN",
                             "log-engine/src/main/java/dev/weir/log/LogCleaner.java",
                             "&& first.endOffset() <= start.checkpointedOffset()",
                             "&& first.endOffset() <= start.offset()"),
                     new Mutation(
-                            "offsets and epochs of a damaged part are believed",
+                            "trusts the offsets and epochs of a corrupt range",
                             "M B2 D",
                             "log-engine/src/main/java/dev/weir/log/segment/SegmentRange.java",
                             "return chain == to.chain();",
                             "return chain != 0 || to.chain() == 0;"),
                     new Mutation(
-                            "readers hear of damage though others have what they want",
+                            "reports corruption to readers although other replicas have the"
+                                    + " records",
                             "M",
                             "replica-engine/src/main/java/dev/weir/replica/shell/PartitionReader.java",
                             "if (!repairSource.hasOtherReplicas()) {",
                             "if (!repairSource.hasOtherReplicas() || !command.allowFollower()) {"),
                     inReplica(
-                            "answers latest-offset before its epoch is committed",
+                            "returns the latest offset before the high watermark reaches the epoch"
+                                    + " start",
                             "C",
                             "ReplicaStateSnapshot",
                             "highWatermark >= leader.epochStartOffset();",
                             "leader.epochStartOffset() >= 0;"),
                     inReplica(
-                            "an ELR that has members does not hold the high watermark",
+                            "a non-empty ELR does not hold back the high watermark",
                             "Q",
                             "LeaderState",
                             "isTooSmall || !committed.elr().isEmpty()",
                             "isTooSmall"),
                     inReplica(
-                            "takes messages of any session",
+                            "accepts messages from any session",
                             "W B1 B2 A2",
                             "FollowerState",
                             "!message.session().equals(session)",
                             "session == null"),
                     inReplica(
-                            "a proposal refused for a member is never replaced",
+                            "a proposal rejected for an ineligible member is never replaced",
                             "H",
                             "IsrProposalTracker",
                             "if (rejected.ineligible()) {",
@@ -287,13 +290,13 @@ final class ClusterMutations {
                             "&& isRestored(directory, command)) {",
                             "&& isRestored(directory, command) && directory.version() > 99) {"),
                     inController(
-                            "what a failed disk holds keeps its membership",
+                            "a replica on a failed disk keeps its membership",
                             "Q",
                             "RegisterBrokerDecider",
                             "hasOtherCompleteReplica(state, nodeId, registered)",
                             "directory.version() > 99"),
                     inController(
-                            "a lost page cache keeps its membership",
+                            "a replica that lost its page cache keeps its membership",
                             "Q",
                             "RegisterBrokerDecider",
                             "return !command.isSameBoot() && !countsAsFsync;",
@@ -301,32 +304,32 @@ final class ClusterMutations {
                                     + "    }\n\n    private static boolean nodeIdIsNone() {\n"
                                     + "        return false;"),
                     new Mutation(
-                            "a batch applies with a gap before it",
+                            "applies a metadata batch after a sequence gap",
                             "R BROKEN",
                             "metadata-quorum/src/main/java/dev/weir/metadata/image/ClusterImage.java",
                             "return batch.seq() == activation.lastSeq() + 1",
                             "return batch.seq() > activation.lastSeq()"),
                     inReplica(
-                            "an answer applies whatever partition epoch it names",
+                            "applies an ISR response regardless of its partition epoch",
                             "S R",
                             "LeaderState",
                             "return accepted.partitionEpoch() >"
                                     + " context.committed().partitionEpoch();",
                             "return true;"),
                     inController(
-                            "an ISR changes whatever partition epoch it is based on",
+                            "accepts an ISR change based on a stale partition epoch",
                             "S Q BROKEN H R",
                             "PartitionLeaderRequest",
                             "return state.partitionEpoch() == partitionEpoch",
                             "return state.partitionEpoch() >= partitionEpoch"),
                     inReplica(
-                            "a proposed member does not hold the high watermark",
+                            "a proposed member does not hold back the high watermark",
                             "Q A1",
                             "IsrProposalTracker",
                             "members.addAll(pendingMembers);",
                             ""),
                     inReplica(
-                            "fsync is confirmed before it is proved",
+                            "confirms durability fsync before all members have flushed",
                             "Q",
                             "FsyncConfirmationTracker",
                             "if (sessions.durableEndOf(member) < requiredEndOffset) {",

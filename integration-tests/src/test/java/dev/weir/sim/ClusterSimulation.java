@@ -12,7 +12,8 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
 
-/// One run of one seed.
+/// Simulates a whole cluster for one seed: nodes, the metadata quorum, producers, readers and fault
+/// injectors. Owns all state of the run.
 final class ClusterSimulation {
 
     static final String TOPIC = "topic";
@@ -31,7 +32,7 @@ final class ClusterSimulation {
     private final List<SimProducer> producers = new ArrayList<>();
     private final List<SimReader> readers = new ArrayList<>();
 
-    /// Runs a seed to its end, or to the first violation.
+    /// Runs a seed to its end or to the first invariant violation.
     static SimulationResult run(long seed, boolean isTracing) {
         var simulation = new ClusterSimulation(seed, isTracing);
         return simulation.run(seed);
@@ -199,12 +200,12 @@ final class ClusterSimulation {
                 base.maxReplicasPerBroker());
     }
 
-    /// Who leads a partition, as an image has it.
+    /// The leader of a partition according to a metadata image.
     ///
-    /// @param node 0 for nobody
+    /// @param node the leader's node ID, or 0 if there is no leader
     record Leader(int node, int epoch) {}
 
-    /// Leaders by partition. Empty without the topic.
+    /// Returns the leaders, indexed by partition, or an empty list if the topic does not exist.
     List<Leader> leaders(ClusterImage image) {
         var leaders = new ArrayList<Leader>();
         image.topics()
@@ -221,7 +222,8 @@ final class ClusterSimulation {
         return leaders;
     }
 
-    /// Where a reader that was sent away turns to: the leader by somebody's image, or anyone.
+    /// Returns the node that a rejected client tries next: the leader in a random node's image or,
+    /// failing that, a random node other than `excludedNode`.
     int anyLeader(int partition, int excludedNode) {
         var broker = node(1 + engine.nextInt(plan.nodes())).broker();
         if (broker != null) {
@@ -233,7 +235,7 @@ final class ClusterSimulation {
         return 1 + (excludedNode + engine.nextInt(plan.nodes() - 1)) % plan.nodes();
     }
 
-    /// A client's question, which may never arrive.
+    /// Sends a client request to a node. It is dropped if the node is unreachable or not serving.
     void sendRequest(SimNode node, String label, Consumer<SimBroker> request) {
         if (net.isBlocked(SimNetwork.CLIENTS, node.id()) || !node.isUp()) {
             return;
@@ -250,7 +252,8 @@ final class ClusterSimulation {
                 });
     }
 
-    /// A node's answer to a client, which may never arrive.
+    /// Sends a node's response to a client. It is dropped if the client is unreachable or the node
+    /// is losing power.
     void sendResponse(SimNode node, String label, Runnable arrival) {
         if (!net.isBlocked(node.id(), SimNetwork.CLIENTS) && !node.isDying()) {
             engine.schedule(
@@ -260,7 +263,8 @@ final class ClusterSimulation {
         }
     }
 
-    /// A process died: whoever was connected to it hears of it, if the network lets him.
+    /// Breaks the connections of a process that has died. Producers that cannot reach its machine
+    /// notice later.
     void onConnectionsLost(SimNode node, @Nullable SimBroker last) {
         if (last != null) {
             last.session().onProcessDied();

@@ -1,36 +1,38 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-/// What one seed is: its cluster, which faults are on, and how often they come. Rates are per mille
-/// of messages, or weights among the faults.
+/// The parameters of one [ClusterSimulation] run, drawn from its seed: the cluster's configuration
+/// and the frequency of each fault. A weight is a fault's frequency relative to the other faults; 0
+/// disables it.
 ///
-/// @param nodes brokers; the first three are the voters
-/// @param isFsync level of the topic at first
-/// @param sessionMs session timeout of brokers
+/// @param nodes the number of brokers; the first three are also voters
+/// @param isFsync whether the topic starts with `durability=fsync`
+/// @param sessionMs the broker session timeout
 /// @param lagMs `replica.lag.time.max.ms`
-/// @param dropPerMille messages lost
-/// @param latePerMille messages that come up to a second late, past others
-/// @param dupPerMille messages that come twice
-/// @param faultMs average time between two faults
-/// @param crash weight of process crashes
-/// @param powerLoss weight of power losses of one node
-/// @param fullPowerLoss weight of power losses of all nodes
-/// @param pause weight of stopped processes
-/// @param networkPartition weight of partitions of the network
-/// @param wipe weight of directories lost
-/// @param controller weight of new controllers
-/// @param leaderTransfer weight of planned moves of a leader
-/// @param durabilityChange weight of changes of durability
-/// @param minInsyncChange weight of changes of `min.insync.replicas`
-/// @param linkBreak weight of connections that break and come back
-/// @param shutdown weight of controlled shutdowns
-/// @param lostProposal per mille of metadata proposals whose outcome is unknown
-/// @param applyLagMs how far behind a voter may apply
-/// @param flushMs longest flush
-/// @param commitMs longest time until a majority has an entry of the metadata log
-/// @param torn per mille of crashes that come in the middle of a disk operation
-/// @param deliveryMs delivery timeout of producers
-/// @param failDisk weight of disks that answer a flush with an error
+/// @param dropPerMille the rate of lost messages
+/// @param latePerMille the rate of messages that are reordered by a delay of up to a second
+/// @param dupPerMille the rate of messages that are delivered twice
+/// @param faultMs the average time between two faults
+/// @param crash the weight of process crashes
+/// @param powerLoss the weight of power losses on one node
+/// @param fullPowerLoss the weight of power losses on all nodes
+/// @param pause the weight of process pauses
+/// @param networkPartition the weight of network partitions
+/// @param wipe the weight of lost data directories
+/// @param controller the weight of controller failovers
+/// @param leaderTransfer the weight of leadership transfers
+/// @param durabilityChange the weight of changes to `durability`
+/// @param minInsyncChange the weight of changes to `min.insync.replicas`
+/// @param linkBreak the weight of broken replication connections
+/// @param shutdown the weight of controlled shutdowns
+/// @param lostProposal the rate, per mille, of metadata proposals that are delayed, rejected or
+///   timed out
+/// @param applyLagMs the maximum delay before a voter applies a committed entry
+/// @param flushMs the maximum duration of a flush
+/// @param commitMs the maximum time to commit an entry of the metadata log
+/// @param torn the rate, per mille, of power losses that interrupt a disk operation
+/// @param deliveryMs the producers' delivery timeout
+/// @param failDisk the weight of flushes that fail with an I/O error
 record ClusterSimulationPlan(
         int nodes,
         int partitions,
@@ -62,16 +64,15 @@ record ClusterSimulationPlan(
         int deliveryMs,
         int failDisk) {
 
-    /// Replicas of a partition.
     static final int REPLICATION_FACTOR = 3;
 
-    /// Voters of the metadata quorum: nodes 1 to 3.
+    /// The number of metadata quorum voters, which are nodes 1 to 3.
     static final int VOTERS = 3;
 
-    /// Faults stop here, in virtual milliseconds.
+    /// The virtual time at which fault injection stops.
     static final long HEAL_AT_MS = 20_000;
 
-    /// All must be well here.
+    /// The virtual time by which the cluster must have recovered.
     static final long END_MS = 34_000;
 
     static ClusterSimulationPlan random(SimulationEngine engine) {

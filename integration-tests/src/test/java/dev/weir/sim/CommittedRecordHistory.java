@@ -5,24 +5,26 @@ import dev.weir.record.RecordBatch;
 
 import java.util.Arrays;
 
-/// What was committed in one partition, by offset, since its first record.
+/// The committed records of one partition, indexed by offset from 0. Replicas and reads are checked
+/// against this history.
 final class CommittedRecordHistory {
 
     private int[] epochs = new int[256];
     private int[] crcs = new int[256];
     private int[] records = new int[256];
 
-    /// The leader epoch in which each was committed, which may be later than the record's own.
+    /// The leader epoch in which each record was committed, which may be later than the epoch in
+    /// which it was written.
     private int[] committedIn = new int[256];
 
     private int end;
 
-    /// The first offset that is not committed.
+    /// Returns the first offset that is not committed.
     int end() {
         return end;
     }
 
-    /// Takes what a leader has at [#end].
+    /// Appends the leader's record at offset [#end].
     void add(ShadowReplicaLog leader, int leaderEpoch) {
         if (end == epochs.length) {
             epochs = Arrays.copyOf(epochs, 2 * end);
@@ -45,7 +47,8 @@ final class CommittedRecordHistory {
         return epochs[offset];
     }
 
-    /// Whether a replica has this at an offset below [#end], or has removed it.
+    /// Returns whether a replica has the committed record at `offset`, or its log starts above it.
+    /// The offset must be below [#end].
     boolean isIn(ShadowReplicaLog replica, int offset) {
         return offset < replica.start
                 || (replica.epochs[offset] == epochs[offset]
@@ -53,13 +56,13 @@ final class CommittedRecordHistory {
                         && replica.records[offset] == records[offset]);
     }
 
-    /// Whether `batch`, which was read, is what was committed at an offset.
+    /// Returns whether record `index` of a fetched batch is the committed record at `offset`.
     boolean isPartOf(RecordBatch batch, int offset, int index) {
         return epochs[offset] == batch.leaderEpoch() && crcs[offset] == batch.crc() + index;
     }
 
-    /// Whether a node that still follows `leaderEpoch` must keep the record at an offset. What a
-    /// later leader committed, it did without that node.
+    /// Returns whether a replica that is still in `leaderEpoch` must keep the record at `offset`.
+    /// Records committed in a later epoch were committed without that replica.
     boolean isBindingIn(int leaderEpoch, int offset) {
         return committedIn[offset] <= leaderEpoch;
     }

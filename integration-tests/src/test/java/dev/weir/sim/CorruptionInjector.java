@@ -15,20 +15,23 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
-/// Disks that change bits of committed records which they have held for a while, in sealed segments
-/// and in heads, of leaders and of followers; never so that no good copy is left.
+/// Injects silent disk corruption by flipping bits in committed, flushed batches. It targets sealed
+/// and active segments on leaders and followers, but always leaves an intact replica.
 ///
-/// Where it is a seed's turn, its nodes also look for damage, mend it, and tell the controller.
+/// In the seeds where it is enabled, nodes also scrub their logs, repair corruption and report
+/// faulty replicas to the controller.
 ///
-/// What it draws is drawn aside, so that the other seeds stay as they were.
+/// It uses an independent random stream, so other seeds are unaffected.
 final class CorruptionInjector {
 
-    /// One seed in so many.
+    /// Corruption is injected in at most one seed in this many.
     private static final int ONE_IN_SEEDS = 8;
 
     private static final int MAX_FLIPS = 3;
 
-    /// @param before the byte as it was written
+    /// One flipped bit.
+    ///
+    /// @param before the original value of the byte
     private record Flip(SimNode node, Path file, int position, byte before) {}
 
     private record BatchLocation(Path file, int position, int sizeBytes) {}
@@ -46,14 +49,14 @@ final class CorruptionInjector {
         this.isEnabled = random.nextInt(ONE_IN_SEEDS) == 0 && simulation.plan().minInsync() > 1;
     }
 
-    /// Whether it is this seed's turn.
+    /// Returns whether corruption is injected in this seed.
     boolean isEnabled() {
         return isEnabled;
     }
 
     void start() {
         if (isEnabled) {
-            engine.schedule(3_000 + random.nextInt(3_000), "rot", this::injectCorruption);
+            engine.schedule(3_000 + random.nextInt(3_000), "corrupt", this::injectCorruption);
         }
     }
 
@@ -61,7 +64,7 @@ final class CorruptionInjector {
         if (!simulation.net().isFaulty()) {
             return;
         }
-        engine.schedule(200 + random.nextInt(2_000), "rot", this::injectCorruption);
+        engine.schedule(200 + random.nextInt(2_000), "corrupt", this::injectCorruption);
         var node = simulation.node(1 + random.nextInt(simulation.plan().nodes()));
         int partition = random.nextInt(simulation.plan().partitions());
         if (isCorrupt(node) || !simulation.checker().mayCorrupt(node, partition)) {
@@ -81,7 +84,7 @@ final class CorruptionInjector {
             flip(node, locations.get(random.nextInt(locations.size())));
         }
         if (random.nextInt(4) < (isActiveSegment ? 3 : 1)) {
-            // Before anybody else meets it.
+            // Restart soon, so that log recovery is the first to find the corruption.
             engine.schedule(random.nextInt(200), "restart", () -> restart(node));
         }
     }
@@ -100,7 +103,7 @@ final class CorruptionInjector {
         if (node.disk().corrupt(location.file(), position, 1 << bit)) {
             simulation.counters().flippedBits++;
             engine.trace(
-                    "node %d: bit %d of byte %d of %s changes (batch at %d, %d bytes)"
+                    "node %d: flipped bit %d of byte %d in %s (batch at %d, %d bytes)"
                             .formatted(
                                     node.id(),
                                     bit,
@@ -112,7 +115,7 @@ final class CorruptionInjector {
         }
     }
 
-    /// Where batches lie that others have too.
+    /// Returns the locations of the node's batches that other replicas also have.
     private List<BatchLocation> batchLocations(SimNode node, int partition) {
         var locations = new ArrayList<BatchLocation>();
         var disk = node.disk();
@@ -136,7 +139,7 @@ final class CorruptionInjector {
                     BatchValidator.checkStored(bytes, at, bytes.limit() - at)
                             instanceof BatchValidationResult.Valid(RecordBatch batch);
                     at += batch.sizeBytes()) {
-                // What lies above was written just now.
+                // Batches above the recovery point were written too recently to decay.
                 if (batch.nextOffset() <= recoveryPoint
                         && simulation.checker().isHeldElsewhere(node, partition, batch)) {
                     locations.add(new BatchLocation(path, at, batch.sizeBytes()));
@@ -162,8 +165,8 @@ final class CorruptionInjector {
         }
     }
 
-    /// Whether a node's disk may still have something that it changed. One that was mended may be
-    /// put back as it was before that.
+    /// Returns whether a node's disk may still be corrupt. Repaired corruption can return when an
+    /// older disk is restored.
     boolean isCorrupt(int nodeId) {
         return isCorrupt(simulation.node(nodeId));
     }
@@ -177,11 +180,11 @@ final class CorruptionInjector {
         return false;
     }
 
-    /// Looks at what a node has written just now, as if its disk had not changed anything: of the
-    /// same head something older may be damaged, and nothing behind it is found before it is
-    /// mended.
+    /// Runs `action` with the node's flipped bits temporarily restored. The checker needs this to
+    /// read newly appended records: corruption earlier in the active segment hides all later
+    /// batches until it is repaired.
     ///
-    /// @param action told whether the disk had
+    /// @param action receives whether the disk is corrupt
     void runWithoutCorruption(int nodeId, Consumer<Boolean> action) {
         var reverts = new ArrayList<Runnable>();
         for (var flip : flips) {
@@ -197,7 +200,7 @@ final class CorruptionInjector {
         reverts.forEach(Runnable::run);
     }
 
-    /// The segment files of a node in which something is still changed.
+    /// Returns the node's segment files that are still corrupt.
     List<Path> corruptFiles(SimNode node) {
         return flips.stream()
                 .filter(flip -> flip.node() == node && isStillCorrupt(flip))

@@ -92,7 +92,7 @@ final class DuplicateNodePhase {
         switch (random.nextInt(5)) {
             case 0 -> {
                 isolateOriginal();
-                engine.schedule(faultMs, "mend", simulation.net()::unblockAll);
+                engine.schedule(faultMs, "heal", simulation.net()::unblockAll);
             }
             case 1 -> original.pause(faultMs);
             case 2 ->

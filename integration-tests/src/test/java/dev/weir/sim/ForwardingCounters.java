@@ -4,7 +4,7 @@ package dev.weir.sim;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What landed in a run of producers behind a node that forwards.
+/// Counts the events in a run of [ForwardingSimulation].
 final class ForwardingCounters extends SimulationCounters {
 
     long elections;
@@ -26,18 +26,18 @@ final class ForwardingCounters extends SimulationCounters {
     @Override
     List<String> missingEvents() {
         var missing = new ArrayList<String>();
-        requireNonZero(missing, "change of leader", elections);
-        requireNonZero(missing, "batch stored here", storedLocally);
-        requireNonZero(missing, "batch stored elsewhere", storedRemotely);
-        requireNonZero(missing, "refusal by a node that does not lead", notLeader);
-        requireNonZero(missing, "batch taken by a deposed leader", acceptedByDeposedLeader);
+        requireNonZero(missing, "leader change", elections);
+        requireNonZero(missing, "batch stored locally", storedLocally);
+        requireNonZero(missing, "batch stored remotely", storedRemotely);
+        requireNonZero(missing, "rejection by a non-leader", notLeader);
+        requireNonZero(missing, "batch accepted by a deposed leader", acceptedByDeposedLeader);
         requireNonZero(missing, "lost tail", lostTails);
-        requireNonZero(missing, "batch sent again and known", duplicates);
-        requireNonZero(missing, "gap behind a refused batch", gaps);
+        requireNonZero(missing, "deduplicated retry", duplicates);
+        requireNonZero(missing, "sequence gap after a rejected batch", gaps);
         requireNonZero(missing, "broken stream", brokenStreams);
-        requireNonZero(missing, "silent leader", pauses);
+        requireNonZero(missing, "unresponsive leader", pauses);
         requireNonZero(missing, "unreachable leader", unreachable);
-        requireNonZero(missing, "stream that takes nothing", notReady);
+        requireNonZero(missing, "stream that is not ready", notReady);
         return missing;
     }
 }

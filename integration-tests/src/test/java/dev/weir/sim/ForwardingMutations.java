@@ -5,10 +5,10 @@ import static dev.weir.sim.Mutation.inForwarding;
 
 import java.util.List;
 
-/// Rules of the order of forwarded batches of which the simulator must see that they are missing.
+/// Injected bugs in the forwarding of produce requests, which [ForwardingSimulation] must detect.
 final class ForwardingMutations {
 
-    /// Seen within a few seeds: part of every build.
+    /// Mutations that are detected within a few seeds. [MutationTest] always runs them.
     static final List<Mutation> QUICK =
             List.of(
                     inForwarding(
@@ -18,79 +18,84 @@ final class ForwardingMutations {
                             "for (var batch : batches) {",
                             "for (var batch : batches.reversed()) {"),
                     inForwarding(
-                            "a batch overtakes those that are still on their way to an old leader",
+                            "a batch overtakes batches that are still in flight to an old leader",
                             "N U",
                             "ForwardQueue",
                             "inFlight == 0 ? resolveLeader(leadership, nowMs) :"
                                     + " canPipeline(leadership)",
                             "resolveLeader(leadership, nowMs)"),
                     inForwarding(
-                            "the first batch to a leader does not go alone",
+                            "batches are pipelined to a leader that is not yet confirmed",
                             "N U",
                             "ForwardQueue",
                             "isLeaderConfirmed &= leader.equals(target);",
                             "isLeaderConfirmed = true;"),
                     inForwarding(
-                            "a batch that the replica here refused goes behind newer ones",
+                            "a batch that the local replica rejected is queued behind newer ones",
                             "N U",
                             "ForwardQueue",
                             "while (batch.options.isReturned() && index > 0",
                             "while (batch.options.isReturned() && index > 99_999"),
                     inForwarding(
-                            "a batch goes to the replica here while others are forwarded",
+                            "a batch goes to the local replica while others are being forwarded",
                             "N U",
                             "BatchRoute",
                             "forwardedCount > 0 || (localCount",
                             "(localCount"),
                     inForwarding(
-                            "a forwarded batch overtakes those at the replica here",
+                            "a forwarded batch overtakes batches at the local replica",
                             "N U",
                             "BatchRoute",
                             "return localCount > 0;",
                             "return localCount > 99_999;"),
                     inForwarding(
-                            "a batch is sent again though it may be stored, and has no sequence",
+                            "a batch without a sequence number is retried although it may be"
+                                    + " stored",
                             "F1 N",
                             "ForwardingStateMachine",
                             "if (batch.isSequenced()) {",
                             "if (epoch < 99_999) {"),
                     inForwarding(
-                            "a batch is sent again after its answer",
+                            "a batch is sent again after its response",
                             "Z F1",
                             "ForwardQueue",
                             "batches.remove(batch);",
                             "batches.remove(null);"),
                     inForwarding(
-                            "a gap that a refused batch left is the sender's own",
+                            "a sequence gap caused by a retriable rejection is reported to the"
+                                    + " producer",
                             "U",
                             "ForwardingStateMachine",
                             "rejection == RejectionKind.GAP &&"
                                     + " queue.hasEarlierBatchOfProducer(batch)",
                             "rejection == RejectionKind.GAP && queue.isEmpty()"),
                     inForwarding(
-                            "what may be stored is refused",
+                            "a batch that may be stored is reported as rejected",
                             "A3",
                             "ForwardingStateMachine",
                             "isKnown ? failure : Failure.UNKNOWN",
                             "isKnown ? failure : failure"),
                     new Mutation(
-                            "a replica that has not heard yet that it leads takes the second batch",
+                            "a local replica that has not yet become leader receives the second"
+                                    + " batch",
                             "N U",
-                            "broker-services/src/main/java/dev/weir/broker/produce/Sender.java",
+                            "broker-services/src/main/java/dev/weir/broker/produce/ProduceSession.java",
                             "replica != null && replica.isLeaderInEpoch(epoch)",
                             "replica != null"));
 
-    /// Seen as soon, and left out of the build for its time: `-Dsim.plants=all`.
+    /// Mutations that are detected equally fast, but run only with `-Dsim.mutations=all` to save
+    /// build time.
     static final List<Mutation> RARE =
             List.of(
                     inForwarding(
-                            "an answer to an earlier attempt counts",
+                            "a response to an earlier attempt is accepted",
                             "Z A3 BROKEN",
                             "ForwardingStateMachine",
                             "inFlight.remove(batch.requestId);",
                             ""),
                     inForwarding(
-                            "a batch goes to the replica here under another epoch than those there",
+                            "a batch goes to the local replica while batches of another epoch are"
+                                    + " pending there",
                             "N U",
                             "BatchRoute",
                             " || (localCount > 0 && localEpoch != epoch)",

@@ -20,25 +20,26 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.UUID;
 
-/// A model of one partition: the log, and what each node has heard of its leaders. Who was elected
-/// leads when he hears of it; who was replaced goes on until he hears of that, but what he takes
-/// meanwhile is lost.
+/// Models one partition for [ForwardingSimulation]: its log, and each node's view of its leader.
+///
+/// A new leader takes over when it learns of its election. A deposed leader keeps accepting batches
+/// until it learns of the change, and those batches are lost.
 final class ForwardingPartitionModel {
 
     private static final int NO_LEADER = 0;
 
-    /// Who leads by one decision.
+    /// The result of one election.
     private record Leader(int node, int epoch) {}
 
-    /// One batch of one record.
+    /// A batch with a single record.
     ///
-    /// @param number of the batch; rises with each that is sent
-    /// @param producerId -1 without a sequence
+    /// @param number the batch's number, which increases with each batch of a connection
+    /// @param producerId the producer ID, or -1 if the producer is not idempotent
     private record Entry(long number, long producerId, int sequence) {}
 
-    /// A batch that a leader took and has not answered.
+    /// A batch that a leader has accepted but not yet acknowledged.
     ///
-    /// @param offset -1 if it is lost already
+    /// @param offset the batch's offset, or -1 if a deposed leader accepted it
     private record PendingBatch(
             Leader leader, int offset, boolean isDuplicate, ProduceListener listener) {}
 
@@ -49,7 +50,7 @@ final class ForwardingPartitionModel {
     private final List<PendingBatch> pending = new ArrayList<>();
     private final Leader[] knownLeaders = new Leader[ForwardingSimulation.NODES + 1];
 
-    /// The last committed batch of each connection: the next one must have come later.
+    /// The number of the last committed batch of each connection. The next one must be higher.
     private final Map<Long, Long> lastNumbers = new HashMap<>();
 
     private Leader image = new Leader(NO_LEADER, 0);
@@ -68,7 +69,7 @@ final class ForwardingPartitionModel {
         return id;
     }
 
-    // ------------------------------------------------------------------ who leads
+    // ------------------------------------------------------------------ leadership
 
     void elect() {
         int node =
@@ -81,19 +82,19 @@ final class ForwardingPartitionModel {
         for (int each = 2; each <= ForwardingSimulation.NODES; each++) {
             int other = each;
             engine.schedule(
-                    1 + engine.nextInt(lagMs), "hear", () -> onLeaderKnown(other, newLeader));
+                    1 + engine.nextInt(lagMs), "learn", () -> onLeaderKnown(other, newLeader));
         }
         engine.schedule(1 + engine.nextInt(lagMs), "image", () -> onGatewayImage(newLeader));
     }
 
-    /// A node's image is there first, and its replicas follow.
+    /// Updates the gateway's metadata image. Its replica learns of the change slightly later.
     private void onGatewayImage(Leader newLeader) {
         if (newLeader.epoch > image.epoch) {
             image = newLeader;
             simulation.onImageChanged();
             engine.schedule(
                     engine.nextInt(engine.pick(2, 50)),
-                    "hear",
+                    "learn",
                     () -> onLeaderKnown(ForwardingSimulation.GATEWAY, newLeader));
         }
     }
@@ -126,14 +127,14 @@ final class ForwardingPartitionModel {
         }
     }
 
-    /// By the gateway's image.
+    /// Returns the leadership according to the gateway's image.
     Leadership leadership() {
         return image.node == NO_LEADER
                 ? new Leadership.NoLeader(image.epoch)
                 : new Leadership.Leader(image.node, image.epoch);
     }
 
-    /// By the gateway's image.
+    /// Returns the partition's state according to the gateway's image.
     PartitionState image() {
         var nodes = List.of(1, 2, 3);
         return new PartitionState(
@@ -149,19 +150,26 @@ final class ForwardingPartitionModel {
                 DeletionBoundary.NONE);
     }
 
-    /// Whether the replica of a node leads in this epoch, as far as it knows.
+    /// Returns whether a node's replica considers itself the leader in `epoch`.
     boolean leadsIn(int node, int epoch) {
         return knownLeaders[node].equals(new Leader(node, epoch));
     }
 
     // ------------------------------------------------------------------ batches
 
-    /// What the replica of a node does with a batch.
+    /// Handles a produce request on a node's replica.
     void produce(int node, RecordBatch batch, int epoch, ProduceListener listener) {
         var known = knownLeaders[node];
         long number = batch.baseTimestampMs();
         engine.trace(
-                "node " + node + " gets " + number + " in epoch " + epoch + ", knows " + known);
+                "node "
+                        + node
+                        + " receives batch "
+                        + number
+                        + " in epoch "
+                        + epoch
+                        + "; its view is "
+                        + known);
         if (!known.equals(new Leader(node, epoch))) {
             simulation.counters().notLeader++;
             var hint = new NotLeaderHint(known.node == NO_LEADER ? -1 : known.node, known.epoch);
@@ -247,11 +255,13 @@ final class ForwardingPartitionModel {
             simulation.reportViolation("F1", "batch " + entry.number + " is stored twice", null);
         } else if (last != null && last > entry.number) {
             simulation.reportViolation(
-                    "N", "batch " + entry.number + " is stored behind " + last, null);
+                    "N",
+                    "batch " + entry.number + " is stored after the later batch " + last,
+                    null);
         }
     }
 
-    /// The number of the committed batch at an offset; -1 if there is none.
+    /// Returns the number of the committed batch at `offset`, or -1 if there is none.
     long committedAt(long offset) {
         return offset < committed ? log.get((int) offset).number : -1;
     }

@@ -18,20 +18,29 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/// One run of one seed of producers that send all they have to one node, while leaders change: the
-/// real senders of a node, with the real order of what they forward, over a model of each partition
-/// and of the way to the other nodes.
+/// Simulates producers that send all their batches to one node, which forwards them while partition
+/// leaders change. The real [ProduceService] runs over models of the partitions and the network.
+///
+/// The invariants are:
+/// - `A1`: an acknowledged batch is committed at the acknowledged offset.
+/// - `A3`: a rejected batch is not stored.
+/// - `F1`: no batch is stored twice.
+/// - `N`: the batches of a connection are stored in the order in which they were sent.
+/// - `U`: a sequence gap is reported only after an earlier batch has failed or may be lost.
+/// - `H`: every batch gets a response, unless its connection was closed.
+/// - `Z`: a batch is completed and its buffer is released at most once, and no buffer leaks.
 final class ForwardingSimulation {
 
-    /// The node to which producers are connected; it leads now and then, as the others do.
+    /// The node to which the producers connect. Like the others, it is sometimes the leader.
     static final int GATEWAY = 1;
 
     static final int NODES = 3;
 
-    /// Faults stop here, in virtual milliseconds.
+    /// The virtual time at which fault injection stops.
     private static final long HEAL_AT_MS = 3_000;
 
-    /// All must be answered here: a batch may wait five seconds for a leader.
+    /// The virtual time by which every batch must have a response. A batch may wait five seconds
+    /// for a leader.
     private static final long END_MS = 9_000;
 
     private static final UUID TOPIC_ID = new UUID(7, 7);
@@ -48,7 +57,7 @@ final class ForwardingSimulation {
     private boolean isFaulty = true;
     private long numbers;
 
-    /// Runs a seed to its end, or to the first violation.
+    /// Runs a seed to its end or to the first invariant violation.
     static SimulationResult run(long seed, boolean isTracing) {
         return new ForwardingSimulation(seed, isTracing).run(seed);
     }
@@ -90,7 +99,7 @@ final class ForwardingSimulation {
             engine.schedule(faultMs, "fault", this::injectRandomFault);
             engine.schedule(HEAL_AT_MS, "heal", this::heal);
             while (violation == null && engine.step(END_MS)) {
-                // Every event is checked where it happens.
+                // The events check the invariants themselves.
             }
             producers.forEach(SimForwardingProducer::checkFinalState);
         } catch (RuntimeException | Error e) {
@@ -105,7 +114,7 @@ final class ForwardingSimulation {
                 engine.events(),
                 engine.hash(),
                 counters,
-                partitions.size() + " partitions, a fault each " + faultMs + " ms",
+                partitions.size() + " partitions, one fault every " + faultMs + " ms",
                 trace);
     }
 
@@ -128,7 +137,7 @@ final class ForwardingSimulation {
         partitions.forEach(ForwardingPartitionModel::heal);
     }
 
-    /// What the gateway knows of leaders has changed.
+    /// Rebuilds the gateway's metadata image after a leader change.
     void onImageChanged() {
         var records = new ArrayList<MetadataRecord>();
         records.add(new TopicCreated(TOPIC_ID, "t"));
@@ -139,7 +148,8 @@ final class ForwardingSimulation {
         image = ClusterImage.EMPTY.with(records);
     }
 
-    /// Keeps the first one: what throws in the middle of a node's work is answered as its defect.
+    /// Records the first violation. It is not thrown, because the code under test would turn the
+    /// exception into an internal error response.
     void reportViolation(String invariant, String message, @Nullable Throwable cause) {
         if (violation == null) {
             engine.trace("VIOLATED " + invariant + ": " + message);
@@ -174,7 +184,7 @@ final class ForwardingSimulation {
         return isFaulty;
     }
 
-    /// Numbers of batches, producers and connections rise and never come again.
+    /// Returns a unique, increasing number for a connection or producer.
     long nextNumber() {
         return ++numbers;
     }

@@ -13,11 +13,12 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 
-/// `L`: how groups must be a while after the last fault: every partition is read by one member, the
-/// spread is even, nobody waits for an answer.
+/// Checks that consumer groups have converged some time after the last fault (invariant `L`): each
+/// subscribed partition has exactly one reader, the assignment is balanced, and no request is
+/// outstanding.
 final class GroupConvergenceChecker {
 
-    /// Longer than any answer takes when nothing is wrong.
+    /// An upper bound on the response time when there are no faults.
     private static final int MAX_RESPONSE_MS = 2_000;
 
     private final GroupSimulation simulation;
@@ -38,17 +39,18 @@ final class GroupConvergenceChecker {
                         .filter(client -> client.profile.group().equals(group))
                         .toList();
         for (var client : clients) {
-            require(client.isUp(), client, "is not up");
+            require(client.isUp(), client, "is not running");
             require(client.isJoined(), client, "has not joined");
             require(
                     !client.isWaitingSince(GroupSimulationPlan.END_MS - MAX_RESPONSE_MS),
                     client,
-                    "waits for the answer to a commit");
+                    "is still waiting for a commit response");
         }
         var members = simulation.checker().members(group);
         if (members.size() != clients.size()) {
             throw new InvariantViolation(
-                    "L", group + " has members " + members.keySet() + " for " + clients.size());
+                    "L",
+                    group + " has members " + members.keySet() + ", expected " + clients.size());
         }
         var subscribed = new TreeSet<TopicIdPartition>();
         clients.forEach(client -> subscribed.addAll(subscribedPartitions(client)));
@@ -56,19 +58,20 @@ final class GroupConvergenceChecker {
             int readers = simulation.checker().readers(group, partition).size();
             if (readers != 1) {
                 throw new InvariantViolation(
-                        "L", partition + " of " + group + " has readers: " + readers);
+                        "L",
+                        partition + " of " + group + " has " + readers + " readers, expected 1");
             }
         }
         for (var client : clients) {
             require(
                     subscribedPartitions(client).containsAll(client.readings.partitions()),
                     client,
-                    "reads what it does not want");
+                    "reads a partition to which it is not subscribed");
         }
         for (var partition : simulation.checker().offsets(group).keySet()) {
             if (simulation.metadata().latest().topics().topic(partition.topicId()).isEmpty()) {
                 throw new InvariantViolation(
-                        "L", group + " remembers offsets of the deleted " + partition);
+                        "L", group + " still has an offset for the deleted partition " + partition);
             }
         }
         checkBalance(clients);
@@ -101,8 +104,8 @@ final class GroupConvergenceChecker {
         return partitions;
     }
 
-    /// No member has two partitions more than another one that could have one of them. Ranges are
-    /// even for each topic only.
+    /// Checks that no member has at least two partitions more than another member that could take
+    /// one of them. The range assignor is checked per topic.
     private void checkBalance(List<SimGroupClient> clients) {
         boolean isByTopic =
                 clients.getFirst().profile.subscription().assignor() == AssignmentStrategy.RANGE;

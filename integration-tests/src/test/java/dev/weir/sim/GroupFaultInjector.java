@@ -11,10 +11,10 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// What happens to groups: faults, and changes that somebody wants.
+/// Injects random faults, topic changes and admin operations into a [GroupSimulation].
 final class GroupFaultInjector {
 
-    /// After this a silent node is given up.
+    /// The time after which an unresponsive node is considered dead.
     private static final int NODE_TIMEOUT_MS = 1_000;
 
     private final GroupSimulation simulation;
@@ -105,8 +105,8 @@ final class GroupFaultInjector {
         }
     }
 
-    /// A coordinator does not hear that it is none any more. Its members leave it, and some of them
-    /// come back to it.
+    /// Elects a new coordinator while the old one receives no metadata. Its streams may also break,
+    /// in which case some members reconnect to it.
     private void depose(SimCoordinatorNode node) {
         node.blockMetadata(engine.nextInt(6_000));
         elect(anyNode());
@@ -143,7 +143,7 @@ final class GroupFaultInjector {
         if (!node.isUp()) {
             return;
         }
-        engine.trace("node " + node.id() + " dies");
+        engine.trace("node " + node.id() + " crashes");
         node.crash();
         breakAllStreams(node, engine.pick(2, 2, NODE_TIMEOUT_MS));
         if (leader() == node) {
@@ -158,7 +158,8 @@ final class GroupFaultInjector {
                 });
     }
 
-    /// A node does not lead on in an epoch in which it died.
+    /// Elects a new leader if `dead` is still the leader, because a node never resumes an epoch in
+    /// which it crashed.
     private void replace(SimCoordinatorNode dead) {
         if (leader() == dead && !dead.isUp()) {
             elect(dead);
@@ -170,12 +171,12 @@ final class GroupFaultInjector {
             return;
         }
         int ms = engine.nextInt(4_000);
-        engine.trace("node " + node.id() + " stops for " + ms + " ms");
+        engine.trace("node " + node.id() + " pauses for " + ms + " ms");
         node.pause(ms);
         if (ms > NODE_TIMEOUT_MS) {
             engine.schedule(
                     NODE_TIMEOUT_MS,
-                    "silence",
+                    "timeout",
                     () -> {
                         if (node.isUp() && node.pausedUntilMs() > engine.nowMs()) {
                             breakAllStreams(node, 100);
@@ -187,7 +188,7 @@ final class GroupFaultInjector {
         }
     }
 
-    /// How long it takes until a node knows that the other end is gone.
+    /// Returns a random delay until one end of a connection notices that the other is gone.
     private int detectionDelayMs() {
         return engine.nextInt(3) == 0
                 ? engine.nextInt((int) plan.settings().sessionTimeoutMs())
@@ -202,7 +203,7 @@ final class GroupFaultInjector {
         client.pause(engine.nextInt(2 * sessionMs));
         engine.schedule(
                 sessionMs,
-                "silence",
+                "timeout",
                 () -> {
                     var stream = client.stream();
                     if (client.pausedUntilMs() > engine.nowMs() && stream != null) {
@@ -220,7 +221,7 @@ final class GroupFaultInjector {
         }
     }
 
-    /// One leaves, or all of a group.
+    /// Gracefully closes one random member, or all members of its group.
     private void close() {
         var one = anyClient();
         boolean isAll = engine.nextInt(2) == 0;
@@ -241,7 +242,7 @@ final class GroupFaultInjector {
         }
     }
 
-    /// Somebody outside of a group changes its offsets, or wants it gone.
+    /// Alters a group's offsets or deletes the group, as an admin client would.
     private void runAdminOperation(String group) {
         var node = simulation.coordinator();
         if (node == null) {
@@ -291,7 +292,7 @@ final class GroupFaultInjector {
         return new GroupEvent.AlterOffsets(call, offsets, removed);
     }
 
-    /// Does not care for the answer.
+    /// Discards the response to an admin operation.
     private static final class IgnoringListener implements GroupListener {
 
         @Override

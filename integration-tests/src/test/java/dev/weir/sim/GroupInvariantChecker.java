@@ -18,29 +18,31 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// What must hold of groups, judged by the committed log and by what programs do:
+/// Checks the safety invariants of consumer groups against the committed offsets log and the
+/// behavior of the simulated clients.
 ///
-/// - `O` one owner: whoever reads a partition owns it, unless the group has removed him
-/// - `K` kept: a commit comes from the owner and never goes back; what was acknowledged is in the
-///   log; a new reader begins where the last commit was
-/// - `M` memory: what a coordinator knows is what the log says
+/// - `O` (ownership): a partition has at most one owner, and a member reads only partitions that it
+///   owns, unless the group has removed that member.
+/// - `K` (commits): a commit comes from the owner and never goes backwards, every acknowledged
+///   commit is in the log, and a new reader starts at the last commit.
+/// - `M` (memory): a coordinator's in-memory state matches the log.
 final class GroupInvariantChecker {
 
-    /// Who commits from outside of the group.
+    /// The member ID for commits by an admin client.
     private static final String NO_MEMBER = "";
 
     private record Key(String group, TopicIdPartition partition) {}
 
     private record Mark(Key key, String memberId, long offset, int lineage) {}
 
-    /// What the log has said of a partition so far.
+    /// The commit history of one partition in one group.
     private static final class PartitionHistory {
         long lastMark = -1;
         long deletedAtMark = -1;
         int lineage;
     }
 
-    /// A group as the log has it.
+    /// A group's state according to the committed log.
     private static final class CommittedGroup {
         final SortedMap<String, MemberState> members = new TreeMap<>();
         final SortedMap<TopicIdPartition, CommittedOffset> offsets = new TreeMap<>();
@@ -76,19 +78,20 @@ final class GroupInvariantChecker {
         return simulation.metadata().latest().topics().partition(partition).isPresent();
     }
 
-    /// The members of a group, by id.
+    /// Returns the members of a group, by member ID.
     SortedMap<String, MemberState> members(String group) {
         return Collections.unmodifiableSortedMap(committedGroup(group).members);
     }
 
-    /// What a group has committed.
+    /// Returns the committed offsets of a group.
     SortedMap<TopicIdPartition, CommittedOffset> offsets(String group) {
         return Collections.unmodifiableSortedMap(committedGroup(group).offsets);
     }
 
-    /// A record is committed.
+    /// Applies a committed record and checks it.
     ///
-    /// @param isLast whether a leader that has it has nothing half
+    /// @param isLast whether the record ends a batch; a new leader has only whole batches, so the
+    ///   state must be consistent at this point
     void onCommitted(GroupRecord record, boolean isLast) {
         var committedGroup = committedGroup(record.group());
         switch (record) {
@@ -96,7 +99,7 @@ final class GroupInvariantChecker {
                 // A heartbeat member chooses its id and may repeat its first heartbeat.
                 if (removed.contains(member.memberId()) && !member.client().usesHeartbeats()) {
                     throw new InvariantViolation(
-                            "O", member.memberId() + " was removed and is back");
+                            "O", member.memberId() + " reappeared after it was removed");
                 }
                 committedGroup.members.put(member.memberId(), member);
             }
@@ -134,7 +137,11 @@ final class GroupInvariantChecker {
         if (!mark.memberId().equals(owner)) {
             throw new InvariantViolation(
                     "K",
-                    name(mark.memberId()) + " committed in " + key + ", which is " + name(owner));
+                    name(mark.memberId())
+                            + " committed in "
+                            + key
+                            + ", whose owner is "
+                            + name(owner));
         }
         var before = committedGroup.offsets.get(key.partition());
         boolean wentBackwards =
@@ -143,7 +150,9 @@ final class GroupInvariantChecker {
                                 && before != null
                                 && offset.offset() < before.offset());
         if (wentBackwards) {
-            throw new InvariantViolation("K", key + " went back from " + before + " to " + offset);
+            throw new InvariantViolation(
+                    "K",
+                    "the offset of " + key + " went backwards from " + before + " to " + offset);
         }
         history.lineage = mark.lineage();
         history.lastMark = Math.max(history.lastMark, number);
@@ -176,7 +185,11 @@ final class GroupInvariantChecker {
         boolean isRequested =
                 Math.max(committedGroup.deletedAtMark, history.deletedAtMark) > history.lastMark;
         if (!isExpired && !isRequested && exists(key.partition())) {
-            throw new InvariantViolation("K", "the offset in " + key + " is gone");
+            throw new InvariantViolation(
+                    "K",
+                    "the offset of "
+                            + key
+                            + " was removed although it was neither expired nor deleted");
         }
         simulation.counters().removedOffsets++;
         history.lastMark = marks.size();
@@ -189,7 +202,8 @@ final class GroupInvariantChecker {
                 var other = owners.put(partition, member.memberId());
                 if (other != null) {
                     throw new InvariantViolation(
-                            "O", partition + " is " + other + "'s and " + member.memberId() + "'s");
+                            "O",
+                            partition + " is owned by both " + other + " and " + member.memberId());
                 }
                 for (var reader : readers.getOrDefault(new Key(group, partition), List.of())) {
                     checkOwner(committedGroup, partition, reader.position(partition).memberId());
@@ -198,7 +212,7 @@ final class GroupInvariantChecker {
         }
     }
 
-    /// Whoever the group still counts as a member reads only what is his.
+    /// Checks that a reader that is still a member of the group owns the partition.
     private void checkOwner(
             CommittedGroup committedGroup, TopicIdPartition partition, String memberId) {
         if (committedGroup.members.containsKey(memberId)
@@ -208,16 +222,17 @@ final class GroupInvariantChecker {
                     memberId
                             + " reads "
                             + partition
-                            + " of "
+                            + ", whose owner is "
                             + name(owner(committedGroup, partition)));
         }
     }
 
-    /// A program begins to read a partition.
+    /// Checks the position at which a client starts to read a partition.
     ///
-    /// @param start where; empty: the group never committed there
-    /// @param ownLineages lineages of the offsets that this program has committed there
-    /// @return the lineage of the start
+    /// @param start the start offset, or empty if the client was given no committed offset
+    /// @param ownLineages the lineages of the offsets that this client has committed in the
+    ///   partition (see [SimConsumerPositions])
+    /// @return the lineage of the start position
     int onReadStarted(
             String group,
             String memberId,
@@ -233,7 +248,8 @@ final class GroupInvariantChecker {
         var committed = committedGroup.offsets.get(partition);
         if (start.isEmpty()) {
             if (committed != null) {
-                throw new InvariantViolation("K", memberId + " begins anew, not at " + committed);
+                throw new InvariantViolation(
+                        "K", memberId + " starts without an offset instead of at " + committed);
             }
             return newLineage();
         }
@@ -249,7 +265,7 @@ final class GroupInvariantChecker {
                                 && offset > committed.offset());
         if (!isAhead) {
             throw new InvariantViolation(
-                    "K", memberId + " begins at " + offset + ", not at " + committed);
+                    "K", memberId + " starts at " + offset + " instead of " + committed);
         }
         return lineage;
     }
@@ -262,45 +278,47 @@ final class GroupInvariantChecker {
         readers.getOrDefault(new Key(group, partition), new ArrayList<>()).remove(reader);
     }
 
-    /// Who reads a partition.
+    /// Returns the clients that are reading a partition.
     List<SimConsumerPositions> readers(String group, TopicIdPartition partition) {
         return readers.getOrDefault(new Key(group, partition), List.of());
     }
 
-    /// An offset that can be found again in the log.
+    /// Returns an offset to commit, with a unique number in its metadata that identifies it in the
+    /// log.
     CommittedOffset mark(
             String group, String memberId, TopicIdPartition partition, long offset, int lineage) {
         marks.add(new Mark(new Key(group, partition), memberId, offset, lineage));
         return new CommittedOffset(offset, Integer.toString(marks.size() - 1), simulation.wallMs());
     }
 
-    /// An offset that is set from outside; the coordinator has it now.
+    /// Returns a marked offset for an admin commit that is reaching the coordinator now.
     CommittedOffset markAdminCommit(String group, TopicIdPartition partition, long offset) {
         return mark(group, NO_MEMBER, partition, offset, newLineage());
     }
 
-    /// Somebody has the coordinator forget an offset, now.
+    /// Records that a request to delete an offset is reaching the coordinator now.
     void onDeleteRequested(String group, TopicIdPartition partition) {
         history(new Key(group, partition)).deletedAtMark = marks.size();
     }
 
-    /// Somebody has the coordinator forget a group, now.
+    /// Records that a request to delete a group is reaching the coordinator now.
     void onDeleteRequested(String group) {
         committedGroup(group).deletedAtMark = marks.size();
     }
 
-    /// A member was told that an offset is stored.
+    /// Checks that an offset whose commit was acknowledged to a member is in the log.
     void onCommitAcknowledged(CommittedOffset offset) {
         int number = Integer.parseInt(offset.metadata());
         var key = marks.get(number).key();
         if (exists(key.partition()) && history(key).lastMark < number) {
             throw new InvariantViolation(
-                    "K", offset + " in " + key + " is acknowledged, not stored");
+                    "K", offset + " in " + key + " was acknowledged but is not stored");
         }
         simulation.counters().acknowledged++;
     }
 
-    /// A program was told that the group goes on there, or later.
+    /// Checks that the committed offset is at or after a position whose commit was confirmed to the
+    /// application.
     void onCommitConfirmed(
             String group, TopicIdPartition partition, SimConsumerPositions.Position position) {
         var history = history(new Key(group, partition));
@@ -313,11 +331,18 @@ final class GroupInvariantChecker {
                                 && now.offset() < position.offset());
         if (!isStored && isBehind && exists(partition)) {
             throw new InvariantViolation(
-                    "K", group + " has " + now + " in " + partition + ", not " + position);
+                    "K",
+                    group
+                            + " has "
+                            + now
+                            + " in "
+                            + partition
+                            + ", which is behind the confirmed "
+                            + position);
         }
     }
 
-    /// A member was told that an offset is not stored.
+    /// Checks that a member whose commit was rejected does not own the partition.
     void onCommitRejected(CommittedOffset offset) {
         var mark = marks.get(Integer.parseInt(offset.metadata()));
         simulation.counters().rejectedCommits++;
@@ -325,11 +350,16 @@ final class GroupInvariantChecker {
         if (member != null && member.ownership().containsKey(mark.key().partition())) {
             throw new InvariantViolation(
                     "K",
-                    mark.memberId() + " may not commit " + offset + " in its own " + mark.key());
+                    "the commit of "
+                            + offset
+                            + " by "
+                            + mark.memberId()
+                            + " was rejected although it owns "
+                            + mark.key());
         }
     }
 
-    /// Compares what a coordinator knows with what the log says.
+    /// Checks that a coordinator's in-memory state matches the committed log.
     void compare(List<GroupSnapshot> known, String context) {
         simulation.counters().comparisons++;
         var unmatched = new TreeMap<>(groups);
@@ -340,8 +370,7 @@ final class GroupInvariantChecker {
             if (committedGroup == null
                     || !committedGroup.members.equals(members)
                     || !committedGroup.offsets.equals(group.offsets())) {
-                throw new InvariantViolation(
-                        "M", context + ": " + group + " is not what the log says");
+                throw new InvariantViolation("M", context + ": " + group + " differs from the log");
             }
         }
         unmatched
@@ -353,7 +382,7 @@ final class GroupInvariantChecker {
                                         && committedGroup.emptySinceMs == 0);
         if (!unmatched.isEmpty()) {
             throw new InvariantViolation(
-                    "M", context + ": " + unmatched.keySet() + " are not known");
+                    "M", context + ": the coordinator lacks the groups " + unmatched.keySet());
         }
     }
 }

@@ -6,27 +6,27 @@ import static dev.weir.sim.Mutation.inGroup;
 
 import java.util.List;
 
-/// Rules of consumer groups of which the simulator must see that they are missing.
+/// Injected bugs in the group coordinator and the consumer, which [GroupSimulation] must detect.
 final class GroupMutations {
 
-    /// Seen within a few seeds: part of every build.
+    /// Mutations that are detected within a few seeds. [MutationTest] always runs them.
     static final List<Mutation> QUICK =
             List.of(
                     inGroup(
-                            "a partition is free before its reader has let go",
+                            "a partition is reassigned before its owner has released it",
                             "O",
                             "AssignmentReconciler",
                             "        boolean isSame = member.epoch() > 0",
                             "        ownership.values().removeIf(entry -> !entry.isAssigned());\n"
                                     + "        boolean isSame = member.epoch() > 0"),
                     inGroup(
-                            "a commit of an earlier possession counts",
+                            "a commit from an earlier assignment of the partition is accepted",
                             "K",
                             "ConsumerGroup",
                             "entry != null && entry.assignedEpoch() <= memberEpoch",
                             "entry != null"),
                     inGroup(
-                            "members hear what is not committed yet",
+                            "members are notified of changes that are not yet committed",
                             "O K",
                             "GroupCoordinatorShard",
                             "        inFlight = result;\n"
@@ -34,13 +34,13 @@ final class GroupMutations {
                             "        inFlight = new CoordinatorResult();\n"
                                 + "        return new Output(records, result.onCommitted(time));"),
                     inGroup(
-                            "a new coordinator waits for nobody",
+                            "a new coordinator does not wait for members to reconnect",
                             "P",
                             "ConsumerGroup",
                             "onDisconnected(time.nowMs() + settings.sessionTimeoutMs())",
                             "onDisconnected(time.nowMs())"),
                     inGroup(
-                            "a member's older stream still speaks for it",
+                            "a member's replaced stream is still accepted",
                             "P",
                             "MemberSessions",
                             "            memberByStream.remove(session.stream());\n"
@@ -48,14 +48,14 @@ final class GroupMutations {
                                     + "        session.onConnected(stream);",
                             "        }\n        session.onConnected(stream);"),
                     inGroup(
-                            "a member that is gone stays in the log",
+                            "a member's removal is not written to the log",
                             "O M",
                             "ConsumerGroup",
                             "result.write(new GroupRecord.MemberRemoved(name, memberId),"
                                     + " contents);",
                             "contents.apply(new GroupRecord.MemberRemoved(name, memberId));"),
                     inGroup(
-                            "what became free waits for the next change",
+                            "a released partition is not reassigned until the next change",
                             "L",
                             "ConsumerGroup",
                             "result.write(new GroupRecord.MemberSaved(name, updated), contents);\n"
@@ -69,7 +69,7 @@ final class GroupMutations {
                                     + " Optional.<MemberState>empty() : nextAssignment(member);",
                             // Uses up the request for a report, which would hide the stall.
                             "var updated = nextAssignment(member);"
-                                    + " session.reports().requestsReport(updated.orElse(member));"),
+                                + " session.reports().shouldRequestReport(updated.orElse(member));"),
                     inGroup(
                             "a partition is released while a heartbeat member reports it",
                             "O",
@@ -77,7 +77,8 @@ final class GroupMutations {
                             "&& !owned.contains(partition)",
                             ""),
                     inClient(
-                            "a consumer acknowledges what its program still reads",
+                            "a consumer acknowledges a revocation while its application still reads"
+                                    + " the partition",
                             "O K",
                             "GroupMemberCore",
                             "assigned.containsAll(owned) && ",
@@ -89,44 +90,44 @@ final class GroupMutations {
                             " && assigned.containsAll(commits.pending())",
                             ""),
                     inClient(
-                            "a commit that is sent again replaces a newer one",
+                            "a retried commit replaces a newer one",
                             "K",
                             "OffsetCommitManager",
                             "inFlight.offsets.putAll(queued.offsets);",
                             "queued.offsets.forEach(inFlight.offsets::putIfAbsent);"));
 
-    /// May need thousands of seeds: `-Dsim.plants=all`.
+    /// Mutations that may need thousands of seeds. They run only with `-Dsim.mutations=all`.
     static final List<Mutation> RARE =
             List.of(
                     inGroup(
-                            "a coordinator that was replaced tells members what they had",
+                            "a deposed coordinator sends members their old assignments",
                             "O K",
                             "ConsumerGroup",
                             "result.write(new GroupRecord.MemberSaved(name, known.get()),"
                                     + " contents);",
                             ""),
                     inGroup(
-                            "what is given stands before what was let go for it",
+                            "an assignment is logged before the release that it depends on",
                             "O",
                             "CoordinatorResult",
                             "        assignmentRecords.put(member.key(), member);",
                             "        records.remove(member.key());\n"
                                     + "        records.put(member.key(), member);"),
                     inGroup(
-                            "the time to let go runs before a member is told",
+                            "the revocation timeout starts before the member is notified",
                             "P",
                             "MemberSession",
                             "        revocationTimer = new RevocationTimer(timeoutMs);",
                             "        revocationTimer = new RevocationTimer(timeoutMs);\n"
                                     + "        revocationTimer.start(sessionDeadlineMs);"),
                     inGroup(
-                            "any acknowledgement lets go",
+                            "an acknowledgement of an older epoch releases a partition",
                             "O",
                             "ConsumerGroup",
                             "entry.revokedEpoch() <= epoch",
                             "entry.revokedEpoch() <= epoch + 1"),
                     inGroup(
-                            "a static member has no more time to come back than others",
+                            "a static member has no more time to reconnect than a dynamic one",
                             "P",
                             "ConsumerGroup",
                             "return member.isStatic() ? settings.sessionTimeoutMs() :"
@@ -134,7 +135,7 @@ final class GroupMutations {
                             "return Math.min(settings.sessionTimeoutMs(),"
                                     + " settings.reconnectTimeoutMs());"),
                     inGroup(
-                            "offsets are set under their reader",
+                            "an admin client alters the offsets of an owned partition",
                             "K",
                             "Group",
                             "        if (isOwned) {",
@@ -146,7 +147,7 @@ final class GroupMutations {
                             "        return isNeeded;",
                             "        return false;"),
                     inGroup(
-                            "a deleted topic's last commit stays",
+                            "the offsets of a deleted topic are kept",
                             "L",
                             "ConsumerGroup",
                             "            removeOffsetsOfDeletedTopics(image, result);\n",
@@ -158,13 +159,13 @@ final class GroupMutations {
                             "candidate.load() - leastLoaded.load() >= 2",
                             "candidate.load() - leastLoaded.load() >= 3"),
                     inClient(
-                            "a consumer that was removed commits as another member",
+                            "a removed consumer sends its pending commits under a new member ID",
                             "K",
                             "GroupMemberCore",
                             "        commits.fail(cause);\n",
                             ""),
                     inClient(
-                            "a consumer believes its old offsets when a partition comes back",
+                            "a consumer reuses its cached offsets when it gets a partition back",
                             "K",
                             "OffsetCommitManager",
                             "committed.keySet().retainAll(assigned);",

@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 
-/// One run of one seed of consumer groups: the real coordinator on several nodes over a model of
-/// its log, and members on the real client core, on stubs, and with KIP-848 heartbeats.
+/// Simulates consumer groups for one seed. The real coordinator runs on several nodes over a model
+/// of the offsets log. Members use the real client core, a plain gRPC stub, or KIP-848 heartbeats.
 final class GroupSimulation {
 
     static final List<String> TOPICS = List.of("a", "b", "c");
@@ -28,7 +28,7 @@ final class GroupSimulation {
     private long numbers;
     private boolean isFaulty = true;
 
-    /// Runs a seed to its end, or to the first violation.
+    /// Runs a seed to its end or to the first invariant violation.
     static SimulationResult run(long seed, boolean isTracing) {
         return new GroupSimulation(seed, isTracing).run(seed);
     }
@@ -86,7 +86,7 @@ final class GroupSimulation {
             }
             new GroupFaultInjector(this).start();
             while (engine.step(GroupSimulationPlan.END_MS)) {
-                // Every event is checked where it happens.
+                // The events check the invariants themselves.
             }
             new GroupConvergenceChecker(this).check();
         } catch (InvariantViolation e) {
@@ -139,12 +139,12 @@ final class GroupSimulation {
         return clients;
     }
 
-    /// Those that neither side has ended.
+    /// Returns the streams that neither side has closed.
     List<SimGroupStream> streams() {
         return streams;
     }
 
-    /// Numbers of streams and calls never come again.
+    /// Returns a unique number for a stream, request or member.
     long nextNumber() {
         return ++numbers;
     }
@@ -157,12 +157,12 @@ final class GroupSimulation {
         return isFaulty;
     }
 
-    /// From now on nothing goes wrong.
+    /// Stops fault injection.
     void heal() {
         isFaulty = false;
     }
 
-    /// How long an append may take now.
+    /// Returns the current maximum append latency, in milliseconds.
     int appendMs() {
         return isFaulty ? plan.appendMs() : 4;
     }
@@ -171,7 +171,8 @@ final class GroupSimulation {
         return isFaulty ? plan.latePerMille() : 0;
     }
 
-    /// Whom a node that happens to be asked believes to coordinate; `null` if it does not know.
+    /// Returns the coordinator according to a random node, or `null` if that node is down or has no
+    /// metadata yet.
     @Nullable SimCoordinatorNode coordinator() {
         var node = nodes.get(engine.nextInt(nodes.size()));
         if (!node.isUp() || node.image().offset() == 0) {

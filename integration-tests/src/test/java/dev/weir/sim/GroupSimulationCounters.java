@@ -4,7 +4,7 @@ package dev.weir.sim;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What landed in a run of groups.
+/// Counts the events in a run of [GroupSimulation].
 final class GroupSimulationCounters extends SimulationCounters {
 
     long elections;
@@ -32,17 +32,17 @@ final class GroupSimulationCounters extends SimulationCounters {
     @Override
     List<String> missingEvents() {
         var missing = new ArrayList<String>();
-        requireNonZero(missing, "change of coordinator", coordinators);
+        requireNonZero(missing, "coordinator change", coordinators);
         requireNonZero(missing, "lost tail", tailsLost);
         requireNonZero(missing, "kept tail", tailsKept);
-        requireNonZero(missing, "append of a deposed coordinator", appendsByDeposedCoordinator);
-        requireNonZero(missing, "cleaned record", compactedRecords);
+        requireNonZero(missing, "append by a deposed coordinator", appendsByDeposedCoordinator);
+        requireNonZero(missing, "compacted record", compactedRecords);
         requireNonZero(missing, "revocation", revocations);
         requireNonZero(missing, "seek back", seeksBack);
         requireNonZero(missing, "acknowledged commit", acknowledged);
-        requireNonZero(missing, "commit after the partition went", lateCommits);
-        requireNonZero(missing, "forgotten offset", removedOffsets);
-        requireNonZero(missing, "member turned away", rejectedMembers);
+        requireNonZero(missing, "commit after a revocation", lateCommits);
+        requireNonZero(missing, "removed offset", removedOffsets);
+        requireNonZero(missing, "rejected member", rejectedMembers);
         requireNonZero(missing, "heartbeat", heartbeats);
         return missing;
     }

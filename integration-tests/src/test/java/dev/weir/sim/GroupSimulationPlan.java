@@ -3,34 +3,36 @@ package dev.weir.sim;
 
 import dev.weir.broker.group.core.GroupSettings;
 
-/// What one seed of [GroupSimulation] is. Times are the longest ones; weights say how often a fault
-/// is chosen among the others.
+/// The parameters of one [GroupSimulation] run, drawn from its seed. A weight is a fault's
+/// frequency relative to the other faults; 0 disables it.
 ///
-/// @param nodes that can coordinate
-/// @param groups whose records share one partition
-/// @param consumers members on the real client core
-/// @param stubs members on a stub and a loop
-/// @param heartbeatMembers KIP-848 members that report only changes
-/// @param settings of the coordinators
-/// @param rebalanceMs how long a member may take to let go
-/// @param commitMs how long a consumer tries a commit
-/// @param appendMs until a majority has what was appended
-/// @param batchRecords records that reach the log in one piece
-/// @param delayMs of a message
-/// @param latePerMille joins that arrive after their client has given them up
-/// @param faultMs average time between two faults
-/// @param coordinatorChange weight of planned changes of the coordinator
-/// @param staleCoordinator weight of changes that the old coordinator does not hear of
-/// @param crashNode weight of nodes that die
-/// @param pauseNode weight of nodes that stop and go on
-/// @param crash weight of members that die
-/// @param pause weight of members that stop and go on
-/// @param streamBreak weight of streams that break
-/// @param slow weight of programs that are busy for long
-/// @param close weight of members that leave
-/// @param topic weight of topics that come, grow and go
-/// @param adminOperation weight of offsets and groups that are changed from outside
-/// @param compact weight of cleaning the log
+/// @param nodes the number of nodes, each of which can be the coordinator
+/// @param groups the number of groups; all share one partition of the offsets topic
+/// @param consumers the number of members per group that use the real client core
+/// @param stubs the number of members per group that use a plain gRPC stub
+/// @param heartbeatMembers the number of KIP-848 members per group
+/// @param settings the coordinators' settings
+/// @param rebalanceMs the time that a member has to release revoked partitions
+/// @param commitMs the time for which a consumer retries a commit
+/// @param appendMs the maximum time to commit an append to the offsets log
+/// @param batchRecords the maximum number of records in one batch of the offsets log
+/// @param delayMs the maximum delay of a message
+/// @param latePerMille the rate of joins that are delayed by 3 to 8 seconds, so that their client
+///   may have timed out
+/// @param faultMs the average time between two faults
+/// @param coordinatorChange the weight of planned coordinator changes
+/// @param staleCoordinator the weight of coordinator changes of which the old coordinator is
+///   unaware
+/// @param crashNode the weight of node crashes
+/// @param pauseNode the weight of node pauses
+/// @param crash the weight of member crashes
+/// @param pause the weight of member pauses
+/// @param streamBreak the weight of broken streams
+/// @param slow the weight of applications that stop polling for a while
+/// @param close the weight of members that leave gracefully
+/// @param topic the weight of topic creations, expansions and deletions
+/// @param adminOperation the weight of offset changes and group deletions by an admin client
+/// @param compact the weight of compactions of the offsets log
 record GroupSimulationPlan(
         int nodes,
         int groups,
@@ -58,11 +60,12 @@ record GroupSimulationPlan(
         int adminOperation,
         int compact) {
 
-    /// Faults stop here, in virtual milliseconds.
+    /// The virtual time at which fault injection stops.
     static final long HEAL_AT_MS = 20_000;
 
-    /// All must be well here: a client waits five seconds for a node that does not take it in, then
-    /// a session may have to end, and what a lost member had must be handed on.
+    /// The virtual time by which the groups must have converged. It allows for a client's
+    /// five-second join timeout, then a session timeout, and then the reassignment of the expired
+    /// member's partitions.
     static final long END_MS = 36_000;
 
     static GroupSimulationPlan random(SimulationEngine engine) {

@@ -1,22 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-/// A node that hangs for good when all is well again: the others have to go on without it.
+/// A final phase of [ClusterSimulation] in which one node hangs permanently. The cluster must fence
+/// it and move its leaderships to other nodes.
 ///
-/// Whoever hangs during the faults goes on before the end is judged, and heals what nobody missed.
+/// The random faults cannot test this: a paused node resumes before the final check, which hides a
+/// failure to detect the hang.
 ///
-/// What it draws is drawn aside, so that the seeds before it stay as they were.
+/// It uses an independent random stream, so the earlier part of the run is unaffected.
 final class HungNodePhase {
 
-    /// One seed in so many has one: it takes a fifth more of a seed's time.
+    /// One seed in this many has the phase, which adds a fifth to the seed's run time.
     private static final int ONE_IN_SEEDS = 4;
 
-    /// Twice the longest session timeout, for a new controller that knows nobody, and elections.
+    /// Allows for twice the longest session timeout, which a new controller may need, and for
+    /// elections.
     private static final long END_MS = ClusterSimulationPlan.END_MS + 6_000;
 
     private HungNodePhase() {}
 
-    /// Runs the cluster on, if it is this seed's turn, and judges it.
+    /// Runs the phase and checks its result, if the seed has it.
     static void run(ClusterSimulation simulation) {
         var engine = simulation.engine();
         var random = engine.independentRandom(5);
@@ -24,7 +27,7 @@ final class HungNodePhase {
             return;
         }
         var node = simulation.node(1 + random.nextInt(simulation.plan().nodes()));
-        engine.trace("node " + node.id() + " hangs for good");
+        engine.trace("node " + node.id() + " hangs permanently");
         node.pause(END_MS);
         while (simulation.checker().violation() == null && engine.step(END_MS)) {
             simulation.checker().afterEachEvent();
@@ -38,11 +41,12 @@ final class HungNodePhase {
         var image = simulation.quorum().reference();
         var checker = simulation.checker();
         if (image.brokers().broker(hungNode).filter(broker -> !broker.isFenced()).isPresent()) {
-            checker.fail("H", "node " + hungNode + " hangs, and nobody misses it");
+            checker.fail("H", "node " + hungNode + " hangs but is not fenced");
         }
         for (var leader : simulation.leaders(image)) {
             if (leader.node() == 0 || leader.node() == hungNode) {
-                checker.fail("H", "node " + hungNode + " hangs, and a partition with it");
+                checker.fail(
+                        "H", "node " + hungNode + " hangs, and a partition has no working leader");
             }
         }
     }

@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-/// An invariant that does not hold; the run ends with it.
+/// Reports that a simulation has violated an invariant, which ends the run.
 final class InvariantViolation extends Error {
 
     private static final long serialVersionUID = 1L;
 
     private final String invariant;
 
-    /// @param invariant its letter: A1, A2, B1, B2, C, D, E, F1, F2, H, I, J, M, Q, R, S, T, U, V,
-    ///   W, Z; a word for a search ([SimLeaderSearchClient]); or BROKEN: the code itself gave up
-    /// @param message what was seen
+    /// Creates a violation whose message starts with the invariant's code and a colon, which
+    /// [MutationTest] relies on.
+    ///
+    /// @param invariant a code that the scenario or its checker defines, such as `A1` or `STUCK`,
+    ///   or `BROKEN` if the code under test failed unexpectedly
+    /// @param message what was observed
     InvariantViolation(String invariant, String message) {
         super(invariant + ": " + message);
         this.invariant = invariant;

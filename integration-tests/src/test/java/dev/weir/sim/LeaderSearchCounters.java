@@ -4,7 +4,7 @@ package dev.weir.sim;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What landed in a run of searches for a leader.
+/// Counts the events in a run of [LeaderSearchSimulation].
 final class LeaderSearchCounters extends SimulationCounters {
 
     long elections;
@@ -24,17 +24,17 @@ final class LeaderSearchCounters extends SimulationCounters {
     @Override
     List<String> missingEvents() {
         var missing = new ArrayList<String>();
-        requireNonZero(missing, "change of leader", elections);
-        requireNonZero(missing, "question that was served", served);
-        requireNonZero(missing, "refusal", rejected);
-        requireNonZero(missing, "connection that failed", failed);
-        requireNonZero(missing, "image older than a refusal", staleImages);
-        requireNonZero(missing, "hanging node that was left", hungNodesAbandoned);
-        requireNonZero(missing, "change of leader under a stream", lostWhileServed);
-        requireNonZero(missing, "change of leader under a waiting question", lostWhileWaiting);
-        requireNonZero(missing, "new leader asked when the time was over", requestsAfterTimeout);
-        requireNonZero(missing, "question that was given up", timeouts);
-        requireNonZero(missing, "stream that was given up", streamTimeouts);
+        requireNonZero(missing, "leader change", elections);
+        requireNonZero(missing, "served request", served);
+        requireNonZero(missing, "rejection", rejected);
+        requireNonZero(missing, "failed attempt", failed);
+        requireNonZero(missing, "image older than a rejection", staleImages);
+        requireNonZero(missing, "abandoned hung node", hungNodesAbandoned);
+        requireNonZero(missing, "leader change during a stream", lostWhileServed);
+        requireNonZero(missing, "leader change during a waiting request", lostWhileWaiting);
+        requireNonZero(missing, "request to a new leader after the timeout", requestsAfterTimeout);
+        requireNonZero(missing, "request timeout", timeouts);
+        requireNonZero(missing, "stream timeout", streamTimeouts);
         return missing;
     }
 }

@@ -3,48 +3,48 @@ package dev.weir.sim;
 
 import java.util.List;
 
-/// The rules of the search for a leader, each taken out.
+/// Injected bugs in `LeaderRetryPolicy`, which [LeaderSearchSimulation] must detect.
 final class LeaderSearchMutations {
 
     static final List<Mutation> QUICK =
             List.of(
                     mutation(
-                            "an older epoch is believed",
+                            "a leader of an older epoch is used",
                             "PAST",
                             "known.epoch() >= minEpoch",
                             "known.epoch() >= 0"),
                     mutation(
-                            "a new leader waits until the old one's pause is over",
+                            "the old leader's backoff delays the request to a new leader",
                             "SLOW",
                             "if (current != null && isNew(current)) {",
                             "if (current != null && isNew(current) && nowMs >= notBeforeMs) {"),
                     mutation(
-                            "the same leader is asked without a pause",
+                            "the same leader is retried without a backoff",
                             "BUSY",
                             "notBeforeMs = nowMs + backoffMs;",
                             "notBeforeMs = nowMs;"),
                     mutation(
-                            "a node that hangs is never left",
+                            "a hung node is never abandoned",
                             "SLOW",
                             "if (current != null && isNew(current)) {",
                             "if (current != null && !isInFlight && isNew(current)) {"),
                     mutation(
-                            "never gives up",
+                            "a request never times out",
                             "LATE",
                             "if (nowMs - sinceMs >= waitMs) {",
                             "if (nowMs - sinceMs < 0) {"),
                     mutation(
-                            "gives up a stream too early after a change",
+                            "a stream times out too early after a leader change",
                             "EARLY",
                             "if (isServed || nowMs",
                             "if (nowMs"),
                     mutation(
-                            "gives up a waiting question too early after a change",
+                            "a waiting request times out too early after a leader change",
                             "EARLY",
                             "if (isServed || nowMs - sentAtMs >= CONNECTED_THRESHOLD_MS) {",
                             "if (isServed) {"),
                     mutation(
-                            "gives up though there is a new leader",
+                            "a request times out although there is a new leader",
                             "EARLY",
                             "if (current != null && isNew(current)) {",
                             "if (current != null && isNew(current) && nowMs - sinceMs < waitMs)"

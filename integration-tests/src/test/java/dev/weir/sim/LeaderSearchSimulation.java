@@ -7,9 +7,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/// One run of one seed of questions and streams that look for the leader of one partition from a
-/// node that does not lead it, while leaders change: the real search over a model of what each node
-/// has heard.
+/// Simulates a node that routes requests and streams to the leader of one partition while that
+/// leader changes. The real `LeaderRetryPolicy` runs over a model of each node's view of the
+/// leadership. [SimLeaderSearchClient] checks the invariants.
 final class LeaderSearchSimulation {
 
     static final int NODES = 3;
@@ -18,7 +18,7 @@ final class LeaderSearchSimulation {
 
     private static final int NO_LEADER = 0;
 
-    /// Who leads by one decision.
+    /// The result of one election.
     record Leader(int node, int epoch) {}
 
     private final SimulationEngine engine;
@@ -30,7 +30,7 @@ final class LeaderSearchSimulation {
     private Leader elected = new Leader(NO_LEADER, 0);
     private Leader image = elected;
 
-    /// Runs a seed to its end, or to the first violation.
+    /// Runs a seed to its end or to the first invariant violation.
     static SimulationResult run(long seed, boolean isTracing) {
         return new LeaderSearchSimulation(seed, isTracing).run(seed);
     }
@@ -49,7 +49,7 @@ final class LeaderSearchSimulation {
             elect();
             searchers.forEach(SimLeaderSearchClient::start);
             while (engine.step(END_MS)) {
-                // Every event is checked where it happens.
+                // The events check the invariants themselves.
             }
         } catch (InvariantViolation e) {
             violation = e;
@@ -65,12 +65,12 @@ final class LeaderSearchSimulation {
                 engine.events(),
                 engine.hash(),
                 counters,
-                searchers.size() + " searchers",
+                searchers.size() + " clients",
                 trace);
     }
 
-    /// Mostly somebody leads for some seconds; now and then nobody does for longer than anybody
-    /// waits.
+    /// Changes the leader and schedules the next change. Usually a leader lasts for some seconds;
+    /// occasionally there is none for longer than any timeout.
     private void elect() {
         boolean hasLeader = elected.node == NO_LEADER || engine.nextInt(3) > 0;
         elected = new Leader(hasLeader ? 1 + engine.nextInt(NODES) : NO_LEADER, elected.epoch + 1);
@@ -81,7 +81,7 @@ final class LeaderSearchSimulation {
         for (int node = 1; node <= NODES; node++) {
             int other = node;
             engine.schedule(
-                    1 + engine.nextInt(lagMs), "hear", () -> onLeaderKnown(other, newLeader));
+                    1 + engine.nextInt(lagMs), "learn", () -> onLeaderKnown(other, newLeader));
         }
         engine.schedule(1 + engine.nextInt(lagMs), "image", () -> onImage(newLeader));
         int untilMs = engine.pick(50, 500, 5_000, hasLeader ? 9_000 : 40_000);
@@ -96,11 +96,12 @@ final class LeaderSearchSimulation {
         }
     }
 
-    /// Who hangs hears it later, and so do those who wait for his word.
+    /// Delivers a leader change to a node. A hung node, and the requests that wait on it, learn of
+    /// the change only when it resumes.
     private void onLeaderKnown(int node, Leader newLeader) {
         long remainingMs = hangsUntilMs[node] - engine.nowMs();
         if (remainingMs > 0) {
-            engine.schedule(remainingMs, "hear", () -> onLeaderKnown(node, newLeader));
+            engine.schedule(remainingMs, "learn", () -> onLeaderKnown(node, newLeader));
         } else if (newLeader.epoch > knownLeaders[node].epoch) {
             knownLeaders[node] = newLeader;
             searchers.forEach(searcher -> searcher.onLeaderChangeAtNode(node, newLeader.epoch));
@@ -122,7 +123,7 @@ final class LeaderSearchSimulation {
         return counters;
     }
 
-    /// By the image of the node where the searchers are.
+    /// Returns the leadership according to the image of the routing node.
     Leadership leadership() {
         return image.node == NO_LEADER
                 ? new Leadership.NoLeader(image.epoch)

@@ -12,8 +12,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/// Whom a coordinator may remove, judged by what it heard: who left, who was away or kept
-/// partitions for too long, and who came back as another process.
+/// Checks that a group coordinator removes a member only for a valid reason (invariant `P`): the
+/// member left, its session expired, it did not release revoked partitions in time, or another
+/// process took over its instance ID. The check uses only events that the coordinator received.
 final class MemberRemovalChecker {
 
     private static final long NEVER = Long.MAX_VALUE / 2;
@@ -39,7 +40,7 @@ final class MemberRemovalChecker {
         this.settings = settings;
     }
 
-    /// Everybody has the time of a session to come back.
+    /// Starts tracking the loaded members. Each has one session timeout to reconnect.
     void begin(List<GroupSnapshot> groups, long nowMs) {
         for (var group : groups) {
             for (var member : group.members()) {
@@ -55,7 +56,9 @@ final class MemberRemovalChecker {
         }
     }
 
-    /// @param groups as the event left them
+    /// Processes an event that the coordinator has handled.
+    ///
+    /// @param groups supplies the groups' state after the event
     void onEvent(GroupEvent event, Supplier<List<GroupSnapshot>> groups, long nowMs) {
         switch (event) {
             case GroupEvent.Joined joined -> {
@@ -115,12 +118,13 @@ final class MemberRemovalChecker {
         }
     }
 
-    /// Time has passed for the coordinator.
+    /// Checks the removals caused by a timer tick.
     void onTick(List<GroupSnapshot> groups, long nowMs) {
         checkRemovals(groups, "", nowMs);
     }
 
-    /// What the coordinator decided is committed: only now can members hear of it.
+    /// Processes the coordinator's records once they are committed, which is the earliest time at
+    /// which members can be notified.
     void onCommitted(List<GroupRecord> records, long nowMs) {
         for (var record : records) {
             if (record instanceof GroupRecord.MemberSaved(_, var state)) {
@@ -146,7 +150,9 @@ final class MemberRemovalChecker {
         return !after.ownership().keySet().containsAll(before.ownership().keySet());
     }
 
-    /// @param instanceId of whoever has just joined
+    /// Checks every tracked member that is no longer in `groups`.
+    ///
+    /// @param instanceId the instance ID of the member that has just joined, or empty
     private void checkRemovals(List<GroupSnapshot> groups, String instanceId, long nowMs) {
         var present = new HashMap<String, MemberState>();
         for (var group : groups) {
@@ -173,7 +179,8 @@ final class MemberRemovalChecker {
         boolean isTooSlow = nowMs - tracked.revokingSinceMs >= state.rebalanceTimeoutMs();
         if (!tracked.hasLeft && !isReplaced && !isTooSlow && nowMs < tracked.removableAtMs) {
             throw new InvariantViolation(
-                    "P", state.memberId() + " was removed, connected or not away for long");
+                    "P",
+                    state.memberId() + " was removed although it had neither left nor timed out");
         }
     }
 }

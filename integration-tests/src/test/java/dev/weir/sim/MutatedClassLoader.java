@@ -23,8 +23,8 @@ import javax.tools.JavaFileObject;
 import javax.tools.SimpleJavaFileObject;
 import javax.tools.ToolProvider;
 
-/// All of Weir, the simulator included, with one source changed: compiled in memory, loaded anew
-/// beside the real one.
+/// Loads a separate copy of all Weir classes, including the simulator, with one [Mutation] applied.
+/// The mutated source file is compiled in memory.
 final class MutatedClassLoader extends ClassLoader {
 
     private static final Pattern TOKEN = Pattern.compile("\\w+|\\S");
@@ -38,10 +38,10 @@ final class MutatedClassLoader extends ClassLoader {
         this.mutatedClasses = mutatedClasses;
     }
 
-    /// Patches and compiles.
+    /// Applies the mutation and compiles the result.
     ///
-    /// @throws IllegalStateException if the text does not stand in the source exactly once, or what
-    ///   comes out does not compile
+    /// @throws IllegalStateException if the original snippet does not occur exactly once in the
+    ///   source, or the mutated source does not compile
     static MutatedClassLoader of(Mutation mutation) {
         var source = root().resolve(mutation.file());
         try {
@@ -78,7 +78,8 @@ final class MutatedClassLoader extends ClassLoader {
         while (!Files.isDirectory(directory.resolve("broker-node"))) {
             directory = directory.getParent();
             if (directory == null) {
-                throw new IllegalStateException("not below the root of the repository");
+                throw new IllegalStateException(
+                        "the working directory (or sim.root) is not inside the repository");
             }
         }
         return directory;
@@ -162,7 +163,7 @@ final class MutatedClassLoader extends ClassLoader {
     private byte[] read(String name) {
         try (var in = getParent().getResourceAsStream(name.replace('.', '/') + ".class")) {
             if (in == null) {
-                throw new IllegalStateException("no class " + name);
+                throw new IllegalStateException("class not found: " + name);
             }
             return in.readAllBytes();
         } catch (IOException e) {
@@ -170,9 +171,9 @@ final class MutatedClassLoader extends ClassLoader {
         }
     }
 
-    /// Runs seeds on it until one breaks an invariant.
+    /// Runs seeds on the mutated code until one violates an invariant.
     ///
-    /// @return the seed and what it broke; `0` if none of them does
+    /// @return the seed and the violation's message, or `0` if no seed fails
     String firstViolation(SimulationScenario scenario, long maxSeeds) {
         try {
             return (String)

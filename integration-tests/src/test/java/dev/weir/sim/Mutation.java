@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-/// One rule of the real sources, taken out.
+/// A deliberate bug, expressed as a text replacement in one production source file. [MutationTest]
+/// checks that the simulator detects it.
 ///
-/// @param name what is wrong with it
-/// @param invariants letters of which one is expected to break first
-/// @param file the source, below the root of the repository
-/// @param original exactly as it stands there, once
-/// @param replacement what stands there instead
+/// @param name a description of the bug
+/// @param invariants space-separated invariant codes, one of which must be the first to be violated
+/// @param file the source file, relative to the repository root
+/// @param original the code to replace, which must occur exactly once when whitespace is ignored
+/// @param replacement the faulty code
 record Mutation(String name, String invariants, String file, String original, String replacement) {
 
     private static final String CORE = "replica-engine/src/main/java/dev/weir/replica/core/";
@@ -30,25 +31,25 @@ record Mutation(String name, String invariants, String file, String original, St
         return new Mutation(name, invariants, CORE + type + ".java", original, replacement);
     }
 
-    /// In what coordinates consumer groups.
+    /// Returns a mutation of the group coordinator.
     static Mutation inGroup(
             String name, String invariants, String type, String original, String replacement) {
         return new Mutation(name, invariants, GROUP + type + ".java", original, replacement);
     }
 
-    /// In what coordinates classic groups.
+    /// Returns a mutation of the coordinator's classic group protocol.
     static Mutation inClassic(
             String name, String invariants, String type, String original, String replacement) {
         return new Mutation(name, invariants, CLASSIC + type + ".java", original, replacement);
     }
 
-    /// In what a client decides.
+    /// Returns a mutation of the client core.
     static Mutation inClient(
             String name, String invariants, String type, String original, String replacement) {
         return new Mutation(name, invariants, CLIENT + type + ".java", original, replacement);
     }
 
-    /// In the order of what a node forwards for producers.
+    /// Returns a mutation of produce forwarding.
     static Mutation inForwarding(
             String name, String invariants, String type, String original, String replacement) {
         return new Mutation(name, invariants, FORWARDING + type + ".java", original, replacement);
@@ -59,7 +60,7 @@ record Mutation(String name, String invariants, String file, String original, St
         return new Mutation(name, invariants, CONTROLLER + type + ".java", original, replacement);
     }
 
-    /// The class that the source makes.
+    /// Returns the fully qualified name of the class in `file`.
     String className() {
         var inPackage = file.substring(file.indexOf("/java/") + "/java/".length());
         return inPackage.substring(0, inPackage.length() - ".java".length()).replace('/', '.');

@@ -15,14 +15,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
-/// A checker that never objects proves nothing: each planted bug must be seen. With `-Plong
-/// -Dsim.plants=all` also those that need many seeds.
+/// Tests the simulator itself: injects each [Mutation] into the production code and checks that
+/// some seed violates an expected invariant.
+///
+/// The search runs with `-Plong`. Add `-Dsim.mutations=all` to include the mutations that need many
+/// seeds.
 class MutationTest {
 
-    private static final boolean IS_ALL = "all".equals(System.getProperty("sim.plants"));
+    private static final boolean IS_ALL = "all".equals(System.getProperty("sim.mutations"));
     private static final long MAX_SEEDS = IS_ALL ? 10_000 : 200;
 
-    /// Seeds of classic groups and of voters are cheap, and some of their bugs need rare events.
+    /// The limit for classic groups and voters, whose seeds are cheap and some of whose bugs need
+    /// rare events.
     private static final long MAX_CHEAP_SEEDS = 10_000;
 
     @Test
@@ -80,7 +84,7 @@ class MutationTest {
             long maxSeeds = isCheap ? MAX_CHEAP_SEEDS : MAX_SEEDS;
             var found = MutatedClassLoader.of(mutation).firstViolation(scenario, maxSeeds);
             var line =
-                    "planted: "
+                    "mutation: "
                             + mutation.name()
                             + " | seeds "
                             + found
@@ -108,8 +112,8 @@ class MutationTest {
                         "restart with a new incarnation",
                         "disk of an earlier process",
                         "disk copied from the last process",
-                        "bit changed on a disk",
-                        "mended place",
+                        "flipped bit",
+                        "repaired range",
                         "rejected duplicate");
     }
 }

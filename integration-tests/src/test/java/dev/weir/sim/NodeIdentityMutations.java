@@ -5,8 +5,8 @@ import static dev.weir.sim.Mutation.inController;
 
 import java.util.List;
 
-/// Injected bugs in the rules for duplicate node ids and addresses, which [DuplicateNodePhase] must
-/// catch.
+/// Injected bugs in the detection of duplicate node IDs and addresses, which [DuplicateNodePhase]
+/// must detect.
 final class NodeIdentityMutations {
 
     private static final String GUARD = "DuplicateRegistrationGuard";
@@ -14,19 +14,19 @@ final class NodeIdentityMutations {
     static final List<Mutation> QUICK =
             List.of(
                     inController(
-                            "a node id in use is no conflict",
+                            "a node ID in use is not treated as a conflict",
                             "U",
                             GUARD,
                             "return holder.nodeId() == command.nodeId()\n",
                             "return holder.nodeId() < 0\n"),
                     inController(
-                            "a client address in use is no conflict",
+                            "a client address in use is not treated as a conflict",
                             "U",
                             GUARD,
                             "|| uses(holder, command.clientEndpoint())",
                             ""),
                     inController(
-                            "an internal address in use is no conflict",
+                            "an internal address in use is not treated as a conflict",
                             "U",
                             GUARD,
                             "|| uses(holder, command.internalEndpoint())",

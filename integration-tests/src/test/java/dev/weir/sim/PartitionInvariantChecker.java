@@ -13,22 +13,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// One partition over all its replicas: what was committed, acknowledged and read, and whether
-/// every log, every in-sync set and every answer agrees with it.
+/// Checks the replication invariants of one partition. It records what was committed and
+/// acknowledged, and compares every replica's log, the ISR and ELR, and every client response with
+/// that history. [ClusterInvariantChecker] lists the invariants.
 final class PartitionInvariantChecker {
 
     private static final int MAX_NO_OP_CHANGES = 3;
 
-    /// What recovery calls a log that ends in something that is no whole batch.
+    /// The log recovery findings that indicate an incomplete last batch.
     private static final Set<String> TORN_TAILS =
-            Set.of("CUT_TORN_TAIL", "CUT_BAD_CRC", "NOTHING_VALID");
+            Set.of("TRUNCATE_TORN_TAIL", "TRUNCATE_BAD_CRC", "NOTHING_VALID");
 
     private final ClusterInvariantChecker checker;
     private final ClusterCounters counters;
     private final int partition;
     private final ShadowReplicaLog[] replicas;
 
-    /// By (offset, epoch): what any replica had there.
+    /// A fingerprint of the record that any replica has had at each (offset, epoch).
     private final Map<Long, Long> written = new HashMap<>();
 
     private final Map<Integer, Integer> leaders = new HashMap<>();
@@ -42,7 +43,7 @@ final class PartitionInvariantChecker {
 
     private @Nullable PartitionState state;
 
-    /// Changes of the metadata in a row that changed nothing.
+    /// The number of consecutive metadata updates that changed nothing.
     private int noOpChanges;
 
     PartitionInvariantChecker(
@@ -72,9 +73,9 @@ final class PartitionInvariantChecker {
         checker.fail(invariant, "partition " + partition + ": " + message);
     }
 
-    // ------------------------------------------------------------------ a node's event is over
+    // ------------------------------------------------------------------ after each event
 
-    /// Holds a replica against what is known, after each event of its node.
+    /// Checks a replica after an event on its node.
     void checkAfterEvent(ShadowReplicaLog replica, LocalPartition local, boolean isBroken) {
         var status = local.status();
         var isFailing = checker.simulation().node(replica.nodeId).isDiskFailing();
@@ -84,17 +85,22 @@ final class PartitionInvariantChecker {
         }
         var isTruncating = isBroken || local.log().isTruncationIncomplete();
         if (isTruncating && status.highWatermark() > local.log().logEndOffset()) {
-            // Its log is begun anew, and that is not done: what it held counts no more.
+            // A reset of the log is in progress, so its previous contents no longer count.
             replica.onWiped();
             return;
         }
         syncShadow(replica, local);
-        // A turn may commit and then hear of the end of its leadership.
+        // A replica may commit records and then lose its leadership in the same turn.
         var wasLeading = replica.isLeading;
         checkRoles(replica, status);
         checkHighWatermark(replica, status, wasLeading || replica.isLeading);
         if (replica.start > committed.end()) {
-            fail("G", "node " + replica.nodeId + " removed up to " + replica.start);
+            fail(
+                    "G",
+                    "node "
+                            + replica.nodeId
+                            + " removed uncommitted records; its log starts at "
+                            + replica.start);
         }
     }
 
@@ -113,7 +119,7 @@ final class PartitionInvariantChecker {
         } else if (end == replica.length
                 && log.latestEpoch() != replica.lastEpoch()
                 && end > start) {
-            // Cut and filled again within one event.
+            // The log was truncated and refilled within one event.
             onTruncated(replica, 0, leaderEpoch);
         }
         if (end > replica.length) {
@@ -131,13 +137,13 @@ final class PartitionInvariantChecker {
             if (committed.isIn(replica, offset)
                     && committed.isBindingIn(leaderEpoch, offset)
                     && end > 0) {
-                fail("B1", "node " + replica.nodeId + " cut the committed offset " + offset);
+                fail("B1", "node " + replica.nodeId + " truncated the committed offset " + offset);
                 return;
             }
         }
         checker.simulation()
                 .engine()
-                .trace("node " + replica.nodeId + " cut p" + partition + " to " + end);
+                .trace("node " + replica.nodeId + " truncated p" + partition + " to " + end);
         counters.truncations++;
         replica.length = end;
         replica.durableEnd = Math.min(replica.durableEnd, end);
@@ -147,7 +153,7 @@ final class PartitionInvariantChecker {
     private void checkLogMatching(ShadowReplicaLog replica, int from) {
         for (int offset = Math.max(from, replica.start); offset < replica.length; offset++) {
             var key = (long) offset << 24 | replica.epochs[offset];
-            // Whoever begins there need not have had what is below.
+            // A replica whose log starts here may never have had the previous record.
             var isAtLogStart = offset == replica.start && offset <= committed.end();
             long before =
                     offset == 0
@@ -165,7 +171,7 @@ final class PartitionInvariantChecker {
                         "B2",
                         "node "
                                 + replica.nodeId
-                                + " has something else at offset "
+                                + " has a different record at offset "
                                 + offset
                                 + " of epoch "
                                 + replica.epochs[offset]);
@@ -174,7 +180,7 @@ final class PartitionInvariantChecker {
         }
     }
 
-    /// Whether a node's stable storage has a batch that is committed.
+    /// Returns whether a batch is committed and is on the node's stable storage.
     boolean isDurable(int node, RecordBatch batch) {
         var replica = replicas[node];
         int from = Math.toIntExact(batch.baseOffset());
@@ -192,7 +198,9 @@ final class PartitionInvariantChecker {
         }
         if (status.leaderEpoch() < replica.leaderEpoch
                 || status.partitionEpoch() < replica.partitionEpoch) {
-            fail("R", "node " + replica.nodeId + " went back to an older state");
+            fail(
+                    "R",
+                    "node " + replica.nodeId + " went back to an older leader or partition epoch");
         }
         if (status.partitionEpoch() != replica.partitionEpoch && status.partitionEpoch() >= 0) {
             var isr = isrByPartitionEpoch.get(status.partitionEpoch());
@@ -201,11 +209,11 @@ final class PartitionInvariantChecker {
                         "S",
                         "node "
                                 + replica.nodeId
-                                + " takes "
+                                + " has the ISR "
                                 + status.isr()
-                                + " for the ISR of partition epoch "
+                                + " in partition epoch "
                                 + status.partitionEpoch()
-                                + ", which is "
+                                + ", but the committed ISR is "
                                 + isr);
             }
         }
@@ -222,10 +230,16 @@ final class PartitionInvariantChecker {
         replica.ledEpoch = epoch;
         var other = leaders.putIfAbsent(epoch, replica.nodeId);
         if (other != null) {
-            fail("E", "nodes " + other + " and " + replica.nodeId + " lead epoch " + epoch);
+            fail("E", "nodes " + other + " and " + replica.nodeId + " both lead epoch " + epoch);
         }
         if (epoch > current.leaderEpoch()) {
-            fail("E", "node " + replica.nodeId + " leads epoch " + epoch + " of the future");
+            fail(
+                    "E",
+                    "node "
+                            + replica.nodeId
+                            + " leads epoch "
+                            + epoch
+                            + ", which is not committed yet");
         }
         epochStarts.put(epoch, startOf(epoch, replica));
         if (hasStaleDisk(replica)) {
@@ -279,14 +293,14 @@ final class PartitionInvariantChecker {
                             replica.isLeading ? "A2" : "B1",
                             "node "
                                     + replica.nodeId
-                                    + " has something else below its high watermark at offset "
+                                    + " has a different record below its high watermark, at offset "
                                     + offset);
                     return;
                 }
             } else if (!wasLeading) {
                 fail(
                         "D",
-                        "node " + replica.nodeId + ": high watermark above all that is committed");
+                        "node " + replica.nodeId + ": high watermark beyond the committed records");
                 return;
             } else {
                 commit(replica, status.leaderEpoch(), offset);
@@ -302,18 +316,25 @@ final class PartitionInvariantChecker {
         int record = committed.record(offset);
         var other = offsetOfRecord.putIfAbsent(record, offset);
         if (other != null) {
-            fail("F1", "record " + record + " is at " + other + " and at " + offset);
+            fail(
+                    "F1",
+                    "record "
+                            + record
+                            + " is stored at both offset "
+                            + other
+                            + " and offset "
+                            + offset);
         }
         int sequence = leader.sequences[offset];
         var last = lastSequences.put(leader.producers[offset], sequence);
         if (sequence != (last == null ? 0 : last + 1)) {
             fail(
                     "F2",
-                    "sequence "
+                    "a producer's sequence "
                             + sequence
-                            + " after "
+                            + " follows "
                             + last
-                            + " of one producer at offset "
+                            + " at offset "
                             + offset);
         }
     }
@@ -324,7 +345,7 @@ final class PartitionInvariantChecker {
         for (int i = 0; i < acked.length; i++) {
             int offset = Math.toIntExact(baseOffset) + i;
             if (offset < 0 || offset >= committed.end()) {
-                fail("A1", "offset " + offset + " was acknowledged and is not committed");
+                fail("A1", "offset " + offset + " was acknowledged but is not committed");
                 return;
             }
             if (committed.record(offset) != acked[i]) {
@@ -378,11 +399,11 @@ final class PartitionInvariantChecker {
         if (checker.simulation().engine().isTracing()) {
             checker.simulation().engine().trace("metadata: p" + partition + " " + next);
         }
-        checkMembers("a change of the metadata");
+        checkMembers("a metadata change");
     }
 
-    /// A leader that is refused a member ends what is pending by a change that changes nothing; it
-    /// must not go on for ever.
+    /// Checks that no-op updates do not repeat forever. A leader whose ISR expansion is rejected
+    /// uses such an update to resolve its pending proposal.
     private void checkNoOpChanges(PartitionState last, PartitionState next) {
         var isNoOp =
                 next.leaderEpoch() == last.leaderEpoch()
@@ -394,11 +415,12 @@ final class PartitionInvariantChecker {
                         && next.deleted().equals(last.deleted());
         noOpChanges = isNoOp ? noOpChanges + 1 : 0;
         if (noOpChanges > MAX_NO_OP_CHANGES) {
-            fail("H", noOpChanges + " changes in a row changed nothing; " + next);
+            fail("H", noOpChanges + " consecutive metadata updates changed nothing; " + next);
         }
     }
 
-    /// The log end at the election: before what was appended in the same turn.
+    /// Returns the log end offset at the election, which excludes records appended in the same
+    /// turn.
     private static long startOf(int epoch, ShadowReplicaLog replica) {
         int start = replica.length;
         while (start > replica.start && replica.epochs[start - 1] >= epoch) {
@@ -431,12 +453,13 @@ final class PartitionInvariantChecker {
         }
     }
 
-    /// How far a member counts for membership.
+    /// Returns the end offset that counts for ISR membership: the durable end offset under `fsync`,
+    /// and otherwise the log end offset.
     long endOf(ShadowReplicaLog replica, PartitionState current) {
         return checker.countsAsFsync(current) ? replica.durableEnd : replica.length;
     }
 
-    /// Every member of ISR and ELR holds everything committed, at the level that counts.
+    /// Checks that every ISR and ELR member has all committed records at the required durability.
     void checkMembers(String context) {
         var current = state;
         if (current == null || committed.end() == 0) {
@@ -445,7 +468,7 @@ final class PartitionInvariantChecker {
         for (var members : List.of(current.isr(), current.elr())) {
             for (int node : members) {
                 var replica = replicas[node];
-                // Whoever is the last hope keeps its seat, and what its disk still has.
+                // The last member stays after a disk failure, with whatever its disk still holds.
                 var isLastMember = current.isr().size() + current.elr().size() == 1;
                 if (checker.isUnreported(node)
                         || (isLastMember && replica.isRepaired)
@@ -458,9 +481,9 @@ final class PartitionInvariantChecker {
                             "Q",
                             "node "
                                     + node
-                                    + " with end "
+                                    + " with end offset "
                                     + end
-                                    + " lacks what is committed below "
+                                    + " lacks committed records below "
                                     + committed.end()
                                     + " after "
                                     + context
@@ -472,9 +495,9 @@ final class PartitionInvariantChecker {
         }
     }
 
-    /// Whether a replica with an old disk still lacks what is committed.
+    /// Returns whether a replica with an undetectably stale disk still lacks committed records.
     private boolean hasStaleDisk(ShadowReplicaLog replica) {
-        // An old disk can also be long enough, with records that were never committed.
+        // A stale log can be long enough and still hold records that were never committed.
         replica.hasUnreportedStaleDisk &=
                 Math.min(replica.length, replica.durableEnd) < committed.end()
                         || (committed.end() > 0 && !committed.isIn(replica, committed.end() - 1));
@@ -483,7 +506,8 @@ final class PartitionInvariantChecker {
 
     // ------------------------------------------------------------------ restarts
 
-    /// A log was opened: nothing that was on stable storage may be missing or changed.
+    /// Checks a newly opened log: no committed record that was on stable storage may be missing or
+    /// changed.
     void onLogOpened(ShadowReplicaLog replica, LocalPartition local) {
         var before = replica.copy();
         var isPowerLost = replica.hasLostPower;
@@ -506,7 +530,7 @@ final class PartitionInvariantChecker {
             counters.tornTails += TORN_TAILS.contains(finding.rule()) ? 1 : 0;
         }
         for (int offset = 0; offset < before.length; offset++) {
-            // What it had begun to remove may be there again, or not.
+            // Records whose deletion had begun may or may not reappear.
             var isPresent =
                     offset < Math.max(replica.start, before.start)
                             || (offset < replica.length && replica.hasSame(before, offset));
@@ -532,9 +556,9 @@ final class PartitionInvariantChecker {
         checkMembers("a restart");
     }
 
-    // ------------------------------------------------------------------ end
+    // ------------------------------------------------------------------ final state
 
-    /// Faults stopped a while ago: everything is as it should be.
+    /// Checks that the partition has fully recovered some time after the last fault.
     void checkFinalState() {
         var current = state;
         if (current == null || current.leader().isEmpty()) {
@@ -543,11 +567,11 @@ final class PartitionInvariantChecker {
         }
         var leader = replicas[current.leader().getAsInt()];
         if (!leader.isLeading || leader.leaderEpoch != current.leaderEpoch()) {
-            fail("H", "node " + leader.nodeId + " does not know that it leads; " + current);
+            fail("H", "node " + leader.nodeId + " has not taken over as leader; " + current);
         } else if (current.isr().size() != current.replicas().size()) {
             fail("H", "the ISR is not full; " + current);
         } else if (current.fsyncUnproven() && checker.isFsyncConfigured()) {
-            fail("H", "fsync is not proven; " + current);
+            fail("H", "the switch to fsync is not confirmed; " + current);
         }
         for (int node : current.replicas()) {
             var replica = replicas[node];
@@ -569,7 +593,7 @@ final class PartitionInvariantChecker {
             }
             for (int offset = 0; offset < Math.min(committed.end(), replica.length); offset++) {
                 if (!committed.isIn(replica, offset)) {
-                    fail("A1", "node " + node + " has something else at offset " + offset);
+                    fail("A1", "node " + node + " has a different record at offset " + offset);
                     return;
                 }
             }
@@ -579,12 +603,12 @@ final class PartitionInvariantChecker {
         }
     }
 
-    /// What a replica gives out of its disk is what is committed.
+    /// Rereads a replica's log from disk and checks that it matches the committed records.
     private void checkIntact(ShadowReplicaLog replica) {
         var now = ShadowReplicaLog.ofDisk(replica);
         for (int offset = now.start; offset < Math.min(committed.end(), now.length); offset++) {
             if (!committed.isIn(now, offset)) {
-                fail("M", "node " + replica.nodeId + " is not mended at offset " + offset);
+                fail("M", "node " + replica.nodeId + " has not repaired offset " + offset);
                 return;
             }
         }

@@ -11,10 +11,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
-/// Runs many seeds, some at a time, and adds up what they came to.
+/// Runs a range of simulation seeds in parallel and summarizes the results.
 public final class SeedRunner {
 
-    /// Seeds in which each kind of fault must have landed.
+    /// The number of consecutive seeds in which each required event must occur at least once.
     static final int BLOCK = 100;
 
     private static final int TRACE_SHOWN = 60;
@@ -55,17 +55,17 @@ public final class SeedRunner {
         this.reportedNs = startedNs;
     }
 
-    /// What a run of many seeds came to.
+    /// The result of running a range of seeds.
     ///
-    /// @param seeds how many ran
-    /// @param violations seeds that broke an invariant
-    /// @param failures what went wrong, for people: violations, and blocks of seeds in which too
-    ///   little happened
+    /// @param seeds the number of seeds that ran
+    /// @param violations the seeds that violated an invariant
+    /// @param failures a description of each violation, and of each block of seeds that lacked a
+    ///   required event
     public record Summary(long seeds, List<Long> violations, List<String> failures) {}
 
-    /// Runs `count` seeds.
+    /// Runs `count` seeds, starting at `from`.
     ///
-    /// @param out takes progress, violations with their traces, and the summary
+    /// @param out receives progress lines, violations with their traces, and the summary
     static Summary run(
             SimulationScenario scenario,
             long from,
@@ -77,8 +77,8 @@ public final class SeedRunner {
         return new SeedRunner(scenario, from, count, stopsAtFirst, out).run(threads);
     }
 
-    /// How many seeds, from 1 on, until one breaks an invariant; 0 if none of `most` does. For
-    /// planted bugs, which load this class anew.
+    /// Runs seeds 1 to `maxSeeds` and returns the first failing seed followed by its violation's
+    /// message, or `0` if none fails. [MutatedClassLoader] calls this by reflection.
     public static String firstViolation(String scenario, long maxSeeds) {
         SimulatorLogging.disable();
         for (long seed = 1; seed <= maxSeeds; seed++) {
@@ -152,7 +152,8 @@ public final class SeedRunner {
                 done / seconds);
     }
 
-    /// A violation for people: what, when, what happened before, and how to see it again.
+    /// Describes a violation with its time, the preceding trace and the command that reproduces it.
+    /// Reruns the seed to obtain the trace.
     private String describeViolation(SimulationResult result) {
         var rerun = scenario.run(result.seed(), true);
         var text = new StringBuilder();
@@ -166,13 +167,13 @@ public final class SeedRunner {
                 .append(result.plan())
                 .append('\n');
         if (rerun.hash() != result.hash()) {
-            text.append("  NOT REPEATABLE: the second run went another way\n");
+            text.append("  NOT DETERMINISTIC: the second run differed from the first\n");
         }
         var trace = rerun.trace();
         for (var line : trace.subList(Math.max(0, trace.size() - TRACE_SHOWN), trace.size())) {
             text.append("    ").append(line).append('\n');
         }
-        return text.append("  again: ").append(scenario.command(result.seed())).toString();
+        return text.append("  to reproduce: ").append(scenario.command(result.seed())).toString();
     }
 
     private static String message(@Nullable InvariantViolation violation) {
@@ -192,9 +193,9 @@ public final class SeedRunner {
             var isComplete = (block + 1L) * BLOCK <= count;
             if (isComplete && !stopped.get() && !blocks[block].missingEvents().isEmpty()) {
                 failures.add(
-                        "seeds from "
+                        "the block of seeds starting at "
                                 + (from + (long) block * BLOCK)
-                                + " on landed no "
+                                + " lacks the required events "
                                 + blocks[block].missingEvents());
             }
         }
@@ -202,8 +203,8 @@ public final class SeedRunner {
         out.accept(
                 String.format(
                         Locale.ROOT,
-                        "%d seeds, %d violations, %.1f s, %.1f seeds/s (%.1f a second of one"
-                                + " processor), %.1f virtual hours, %d events%n%s",
+                        "%d seeds, %d violations, %.1f s, %.1f seeds/s (%.1f per CPU second), %.1f"
+                                + " virtual hours, %d events%n%s",
                         done,
                         violations.size(),
                         seconds,

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/// What the checker knows of one replica: every record of its log, by offset, and how far it said
-/// it was. Survives the process.
+/// The invariant checker's copy of one replica's log, indexed by offset, together with the
+/// replica's last reported state. It survives restarts of the node.
 final class ShadowReplicaLog {
 
     private static final int MAX_READ_BYTES = 1 << 20;
@@ -25,7 +25,7 @@ final class ShadowReplicaLog {
     final int nodeId;
     final int partition;
 
-    /// Open in the present life; `null` while it is not.
+    /// The replica in the running process, or `null` while it is not open.
     @Nullable LocalPartition local;
 
     int[] epochs = new int[256];
@@ -35,26 +35,26 @@ final class ShadowReplicaLog {
     long[] producers = new long[256];
     int length;
 
-    /// Below it retention has removed what was committed; nothing is known of it here.
+    /// The log start offset. Records below it have been deleted and are not checked.
     int start;
 
-    /// Offset up to which its stable storage is known to hold it.
+    /// The offset (exclusive) up to which the log is known to be on stable storage.
     long durableEnd;
 
-    /// Since it was last open.
+    /// Whether the node has lost power since the log was last opened.
     boolean hasLostPower;
 
-    /// Its disk failed and was given back, and it was not open since.
+    /// Whether the disk failed and was returned to service since the log was last opened.
     boolean isRepaired;
 
-    /// Its disk was put back as it was earlier, and it was not open since.
+    /// Whether the disk was restored from an older copy since the log was last opened.
     boolean isRestored;
 
-    /// It may lack what is committed, and nobody can know, because its disk was copied while the
-    /// last process ran.
+    /// Whether the replica may lack committed records without the cluster being able to detect it,
+    /// because its disk was restored from a copy taken while the last process ran.
     boolean hasUnreportedStaleDisk;
 
-    /// That was so at some time.
+    /// Whether `hasUnreportedStaleDisk` was ever true.
     boolean hadStaleDisk;
 
     long highWatermark;
@@ -68,7 +68,7 @@ final class ShadowReplicaLog {
         this.partition = partition;
     }
 
-    /// What a replica gives out now of what may be read.
+    /// Returns a new shadow with the records that can be read from the replica's log now.
     static ShadowReplicaLog ofDisk(ShadowReplicaLog replica) {
         var local = replica.local;
         if (local == null) {
@@ -86,12 +86,12 @@ final class ShadowReplicaLog {
         return now;
     }
 
-    /// The epoch of the last record, -1 without one.
+    /// Returns the leader epoch of the last record, or -1 if the log is empty.
     int lastEpoch() {
         return length == start ? -1 : epochs[length - 1];
     }
 
-    /// Forgets the process, not the disk.
+    /// Clears the state of the process and keeps the state of the disk.
     void onProcessDied() {
         local = null;
         highWatermark = 0;
@@ -114,13 +114,13 @@ final class ShadowReplicaLog {
         hadStaleDisk |= isUnreported;
     }
 
-    /// Nothing is certain until it is opened.
+    /// Discards the known contents, which are uncertain until the log is opened again.
     void onRepaired() {
         onWiped();
         isRepaired = true;
     }
 
-    /// A copy of what is known, to compare with what a restart finds.
+    /// Returns a copy of the known contents, to compare with the log after a restart.
     ShadowReplicaLog copy() {
         var copy = new ShadowReplicaLog(nodeId, partition);
         copy.epochs = epochs.clone();
@@ -140,7 +140,6 @@ final class ShadowReplicaLog {
                 && records[offset] == other.records[offset];
     }
 
-    /// The log begins here now.
     void setLogStart(int logStart) {
         start = logStart;
         while (epochs.length < logStart) {
@@ -149,9 +148,9 @@ final class ShadowReplicaLog {
         length = Math.max(length, logStart);
     }
 
-    /// Reads what the log has beyond what is known.
+    /// Reads the records that the log has beyond the known end.
     ///
-    /// @param isCorrupt whether its disk may have changed some of it
+    /// @param isCorrupt whether injected corruption may make some of them unreadable
     void readNewRecords(PartitionLog log, boolean isCorrupt) {
         long end = log.logEndOffset();
         while (length < end) {
@@ -161,9 +160,10 @@ final class ShadowReplicaLog {
             } catch (LogException.CorruptLogException e) {
                 if (!isCorrupt || e.nextOffset().isEmpty()) {
                     throw new InvariantViolation(
-                            "M", "node " + nodeId + " cannot read " + length, e);
+                            "M", "node " + nodeId + " has corruption at offset " + length, e);
                 }
-                // What it had there is known, and comes back when it is mended.
+                // Skip the corrupt range. Its contents are known already, and a repair restores
+                // them.
                 length = Math.toIntExact(Math.min(end, e.nextOffset().getAsLong()));
                 while (epochs.length < length) {
                     grow();
@@ -177,24 +177,26 @@ final class ShadowReplicaLog {
             var buffer = slice.buffer();
             var bytes = ByteBuffer.allocate(buffer.remaining()).put(buffer).flip();
             slice.release();
-            requireValid(bytes, "the log gives out on node", nodeId);
+            requireValid(bytes, "the log of node", nodeId);
             var before = length;
             for (var batch : RecordBatches.in(bytes)) {
                 add(batch);
             }
             if (length == before) {
                 throw new InvariantViolation(
-                        "I", "node " + nodeId + " has nothing at offset " + length);
+                        "I", "node " + nodeId + " has no record at offset " + length);
             }
         }
     }
 
-    /// Batches that anybody is given are as they were made.
+    /// Checks that all batches in `bytes` are intact. A violation's message starts with `context`
+    /// and the node ID.
     static void requireValid(ByteBuffer bytes, String context, int nodeId) {
         for (int position = 0; position < bytes.limit(); ) {
             if (!(BatchValidator.checkStored(bytes, position, bytes.limit() - position)
                     instanceof BatchValidationResult.Valid(var batch))) {
-                throw new InvariantViolation("M", context + " " + nodeId + " a damaged batch");
+                throw new InvariantViolation(
+                        "M", context + " " + nodeId + " returned a corrupt batch");
             }
             position += batch.sizeBytes();
         }
@@ -216,7 +218,8 @@ final class ShadowReplicaLog {
                             + " was expected");
         }
         if (length > start && batch.leaderEpoch() < epochs[length - 1]) {
-            throw new InvariantViolation("B2", "node " + nodeId + ": the epoch falls at " + length);
+            throw new InvariantViolation(
+                    "B2", "node " + nodeId + ": the leader epoch decreases at offset " + length);
         }
         var producer = batch.producerId() << 16 | batch.producerEpoch();
         var reader = RecordReader.open(batch);

@@ -28,8 +28,8 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// The broker of one life of a node: the real lifecycle core, what follows the metadata, and the
-/// partitions.
+/// One broker process on a [SimNode]. Connects the real broker lifecycle, metadata handling and
+/// partitions to the simulated environment.
 final class SimBroker {
 
     private static final int FEED_MS = 80;
@@ -116,7 +116,7 @@ final class SimBroker {
         return session;
     }
 
-    /// The image that the replicas follow.
+    /// Returns the last metadata image that was applied to the replicas.
     ClusterImage followed() {
         return followed;
     }
@@ -129,7 +129,7 @@ final class SimBroker {
         step(new LifecycleEvent.Started());
         engine.scheduleOn(node, LIFECYCLE_TICK_MS, "lifecycle", this::tick);
         if (node.voter() == null) {
-            engine.scheduleOn(node, engine.nextInt(FEED_MS), "feed", this::fetchImage);
+            engine.scheduleOn(node, engine.nextInt(FEED_MS), "poll", this::fetchImage);
         }
     }
 
@@ -174,7 +174,11 @@ final class SimBroker {
                 case LifecycleEffect.LogWaiting _ -> {}
                 case LifecycleEffect.LeadersMoved _ -> drain();
                 case LifecycleEffect.RejectedAsDuplicate(var reason) ->
-                        simulation.checker().fail("U", "a restart is rejected: " + reason);
+                        simulation
+                                .checker()
+                                .fail(
+                                        "U",
+                                        "a restarted node was rejected as a duplicate: " + reason);
                 case LifecycleEffect.Terminate(var reason) ->
                         simulation.checker().fail("R", "node " + node.id() + ": " + reason);
             }
@@ -202,10 +206,10 @@ final class SimBroker {
         on(new LifecycleEvent.LogEndsRead(ends));
     }
 
-    /// Now and then twice.
+    /// Delivers the outcome of an ISR proposal to its partition, occasionally twice.
     private void onIsrOutcome(TopicIdPartition partition, long number, AlterIsrOutcome outcome) {
         if (engine.isTracing()) {
-            engine.trace(node.id() + " hears " + number + " " + outcome);
+            engine.trace(node.id() + " receives ISR response " + number + " " + outcome);
         }
         var isDuplicated = simulation.net().isFaulty() && engine.chance(50);
         storage.local(partition)
@@ -218,7 +222,7 @@ final class SimBroker {
                         });
     }
 
-    /// What partitions want of the controller, on its way to the lifecycle's thread.
+    /// Passes the partitions' controller requests to the broker lifecycle, as separate events.
     private final class Requests implements ReplicaControllerChannel {
 
         @Override
@@ -258,7 +262,7 @@ final class SimBroker {
         on(new LifecycleEvent.ImageApplied(image));
     }
 
-    /// An image of the local voter, or of the feed.
+    /// Receives an image from the local voter or, on an observer, from a remote one.
     void onImage(ClusterImage image) {
         if (image.offset() >= latest.offset()) {
             latest = image;
@@ -272,11 +276,11 @@ final class SimBroker {
         }
     }
 
-    /// A node without a voter asks some voter for what is newer.
+    /// Polls a random voter for a newer image. Only observers do this.
     private void fetchImage() {
-        engine.scheduleOn(node, FEED_MS + engine.nextInt(FEED_MS), "feed", this::fetchImage);
+        engine.scheduleOn(node, FEED_MS + engine.nextInt(FEED_MS), "poll", this::fetchImage);
         var from = simulation.node(1 + engine.nextInt(ClusterSimulationPlan.VOTERS));
-        var request = SimNetwork.Packet.of(from, "feed request", () -> sendImage(from));
+        var request = SimNetwork.Packet.of(from, "image request", () -> sendImage(from));
         simulation.net().send(node.id(), from.id(), SimNetwork.LANE_CONTROL, request);
     }
 
@@ -300,8 +304,8 @@ final class SimBroker {
 
     // ------------------------------------------------------------------ controlled shutdown
 
-    /// Stops in order: leaders move, what waits is answered, everything is flushed, the process
-    /// ends and a new one starts.
+    /// Starts a controlled shutdown: transfers leaderships, completes waiting requests, flushes the
+    /// logs and exits. A new process then starts.
     void shutDown() {
         step(new LifecycleEvent.ShutdownRequested(STOP_MS));
     }

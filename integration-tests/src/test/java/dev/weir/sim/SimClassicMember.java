@@ -19,14 +19,13 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// A program that is a member of a classic group: joins, gets its part, reads on from what was
-/// committed, commits, and joins again when it is told to.
+/// A simulated consumer that uses the classic group protocol. It joins, receives its assignment,
+/// resumes from the committed offsets, commits, and rejoins on a rebalance.
 final class SimClassicMember implements SimulationEngine.Process {
 
     private static final int SESSION_MS = 2_000;
     private static final int REBALANCE_MS = 1_500;
 
-    /// After that an answer is given up.
     private static final int REQUEST_TIMEOUT_MS = 2_500;
 
     private final ClassicGroupSimulation simulation;
@@ -39,7 +38,8 @@ final class SimClassicMember implements SimulationEngine.Process {
     private String memberId = "";
     private int generation;
 
-    /// Rises with each question of which only the last matters.
+    /// Increases with each join, sync or offset fetch, so that responses to earlier requests are
+    /// ignored.
     private long attempt;
 
     SimClassicMember(ClassicGroupSimulation simulation, String name) {
@@ -133,7 +133,7 @@ final class SimClassicMember implements SimulationEngine.Process {
         engine.scheduleOn(
                 this,
                 REQUEST_TIMEOUT_MS,
-                "no answer to a join",
+                "join timeout",
                 () -> {
                     if (attempt == currentAttempt) {
                         simulation.send(
@@ -158,7 +158,9 @@ final class SimClassicMember implements SimulationEngine.Process {
                 sync(assignPartitions(joined));
             }
             case ClassicResponse.Rejected(var reason) -> rejoinLater(reason);
-            default -> throw new IllegalStateException("not for a join: " + response);
+            default ->
+                    throw new IllegalStateException(
+                            "unexpected response to JoinGroup: " + response);
         }
     }
 
@@ -170,9 +172,9 @@ final class SimClassicMember implements SimulationEngine.Process {
         long currentAttempt = ++attempt;
         engine.scheduleOn(
                 this,
-                // What it committed last has arrived by then.
+                // Long enough for the member's last commit to arrive.
                 40,
-                "join again",
+                "rejoin",
                 () -> {
                     if (attempt == currentAttempt) {
                         join();
@@ -213,13 +215,15 @@ final class SimClassicMember implements SimulationEngine.Process {
                     switch (((GroupEffect.ClassicReply) effect).response()) {
                         case ClassicResponse.Synced(_, var assignment) -> fetchOffsets(assignment);
                         case ClassicResponse.Rejected(var reason) -> rejoinLater(reason);
-                        default -> throw new IllegalStateException("not for a sync: " + effect);
+                        default ->
+                                throw new IllegalStateException(
+                                        "unexpected response to SyncGroup: " + effect);
                     }
                 });
         engine.scheduleOn(
                 this,
                 REQUEST_TIMEOUT_MS,
-                "no answer to a sync",
+                "sync timeout",
                 () -> {
                     if (attempt == currentAttempt) {
                         join();
@@ -227,7 +231,7 @@ final class SimClassicMember implements SimulationEngine.Process {
                 });
     }
 
-    /// Goes on where the group got.
+    /// Fetches the committed offsets and starts reading from them.
     private void fetchOffsets(OpaqueBytes assignment) {
         long currentAttempt = ++attempt;
         simulation.send(
@@ -246,7 +250,7 @@ final class SimClassicMember implements SimulationEngine.Process {
         engine.scheduleOn(
                 this,
                 500,
-                "no offsets",
+                "offset fetch timeout",
                 () -> {
                     if (attempt == currentAttempt) {
                         fetchOffsets(assignment);
@@ -267,7 +271,7 @@ final class SimClassicMember implements SimulationEngine.Process {
                 });
     }
 
-    /// Reads, commits and says that it is alive.
+    /// Advances the positions, commits them and sends a heartbeat.
     private void work() {
         engine.scheduleOn(this, 60 + engine.nextInt(100), "work", this::work);
         long currentAttempt = attempt;
@@ -281,7 +285,8 @@ final class SimClassicMember implements SimulationEngine.Process {
                                     ClassicGroupSimulation.partition(partition),
                                     new CommittedOffset(position, identity.toString(), 0)));
             if (engine.chance(60)) {
-                // On a connection that hangs: it arrives when the program has gone on without it.
+                // Simulate a stalled connection: the commit arrives after the member has changed
+                // generation.
                 engine.scheduleOn(
                         this,
                         200 + engine.nextInt(1_500),

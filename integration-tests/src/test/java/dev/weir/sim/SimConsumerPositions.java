@@ -15,23 +15,25 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// What one process of a group reads, and how far it got. The checker sees all of it.
+/// Tracks the partitions that one simulated consumer process reads and its position in each, and
+/// reports them to the [GroupInvariantChecker].
 ///
-/// Offsets of a partition belong to a lineage: reading makes them rise in it, and whoever goes back
-/// on purpose begins another one.
+/// Every position belongs to a *lineage*, within which offsets only increase. A deliberate seek
+/// back starts a new lineage, so that the checker can distinguish it from a commit that wrongly
+/// goes backwards.
 final class SimConsumerPositions {
 
-    /// Where reading stands in a partition.
+    /// The position in one partition.
     ///
-    /// @param memberId under which it was given
-    /// @param offset of the next record
+    /// @param memberId the member ID under which the partition was assigned
+    /// @param offset the offset of the next record to read
     record Position(String memberId, long offset, int lineage) {}
 
     private final GroupSimulation simulation;
     private final String group;
     private final SortedMap<TopicIdPartition, Position> current = new TreeMap<>();
 
-    /// The lineage of each offset that the program has said, by partition.
+    /// The lineage of each offset that the application has asked to commit, by partition.
     private final Map<TopicIdPartition, Map<Long, Integer>> reportedLineages = new HashMap<>();
 
     SimConsumerPositions(GroupSimulation simulation, String group) {
@@ -47,16 +49,16 @@ final class SimConsumerPositions {
         return current.get(partition);
     }
 
-    /// Where reading stands in some partitions.
+    /// Returns the current positions in the given partitions.
     SortedMap<TopicIdPartition, Position> snapshot(Collection<TopicIdPartition> partitions) {
         var selected = new TreeMap<>(current);
         selected.keySet().retainAll(partitions);
         return selected;
     }
 
-    /// Begins to read.
+    /// Starts reading a partition.
     ///
-    /// @param start committed offset, as the group says it; empty: from the first record
+    /// @param start the committed offset that the group returned, or empty to start at offset 0
     void startReading(String memberId, TopicIdPartition partition, OptionalLong start) {
         var lineages = reportedLineages.getOrDefault(partition, Map.of());
         int lineage =
@@ -69,12 +71,12 @@ final class SimConsumerPositions {
     void stopReading(Collection<TopicIdPartition> partitions) {
         for (var partition : List.copyOf(partitions)) {
             current.remove(partition);
-            simulation.engine().trace("someone of " + group + " stops reading " + partition);
+            simulation.engine().trace("a member of " + group + " stops reading " + partition);
             simulation.checker().removeReader(group, partition, this);
         }
     }
 
-    /// Some records of some partitions.
+    /// Advances each position by up to three records.
     void read() {
         var engine = simulation.engine();
         current.replaceAll(
@@ -85,7 +87,7 @@ final class SimConsumerPositions {
                                 position.lineage()));
     }
 
-    /// Goes back in some partition, for good reason.
+    /// Seeks back in a random partition, which starts a new lineage.
     void seekBack() {
         var engine = simulation.engine();
         if (!current.isEmpty()) {
@@ -101,7 +103,8 @@ final class SimConsumerPositions {
         }
     }
 
-    /// How far the program got: what it commits.
+    /// Returns the current offsets in the given partitions and records that the application commits
+    /// them.
     SortedMap<TopicIdPartition, Long> offsetsToCommit(Collection<TopicIdPartition> partitions) {
         var offsets = new TreeMap<TopicIdPartition, Long>();
         for (var partition : partitions) {
@@ -114,14 +117,19 @@ final class SimConsumerPositions {
         return offsets;
     }
 
-    /// An offset on its way to the coordinator, marked so that it is known again in the log.
+    /// Returns an offset to send to the coordinator, marked so that the checker recognizes it in
+    /// the log.
     ///
-    /// @throws InvariantViolation the program has never said it
+    /// @throws InvariantViolation if the application never asked to commit this offset
     CommittedOffset markedOffset(String memberId, TopicIdPartition partition, long offset) {
         var lineage = reportedLineages.getOrDefault(partition, Map.of()).get(offset);
         if (lineage == null) {
             throw new InvariantViolation(
-                    "K", memberId + " commits " + offset + ", which nobody asked for");
+                    "K",
+                    memberId
+                            + " commits offset "
+                            + offset
+                            + ", which its application did not request");
         }
         return simulation.checker().mark(group, memberId, partition, offset, lineage);
     }

@@ -23,11 +23,11 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
 
-/// The controller of one life of a voter: the real core behind a mailbox that lags, as its thread
-/// would.
+/// Runs the real [ActiveController] in one process of a simulated voter. Events reach it in order
+/// and after a random delay, as they would through the controller thread's queue.
 final class SimControllerDriver {
 
-    /// A heartbeat stream that ends here.
+    /// The controller's end of a broker's heartbeat stream.
     final class Session {
         private final int nodeId;
         private final UUID incarnation;
@@ -128,9 +128,9 @@ final class SimControllerDriver {
         }
     }
 
-    /// Asks for a decision.
+    /// Submits a command.
     ///
-    /// @param caller told the outcome, at most once: not if this node dies
+    /// @param caller receives the outcome at most once, and never if this node dies first
     void submit(ControllerCommand command, Consumer<CommandOutcome> caller) {
         post(
                 () -> {
@@ -155,7 +155,7 @@ final class SimControllerDriver {
         }
     }
 
-    /// In order, and a little later: always later than what runs now.
+    /// Queues a task to run after the current event and after all tasks queued before it.
     private void post(Runnable task) {
         var lag = engine.nextInt(20) == 0 ? engine.nextInt(40) : 0;
         mailboxAtMs = Math.max(mailboxAtMs, engine.nowMs() + lag);
@@ -180,10 +180,11 @@ final class SimControllerDriver {
                 }
                 case ControllerEffect.Deactivated(var reason) -> {
                     simulation.counters().resignations++;
-                    engine.trace("controller: node " + node.id() + " renounced: " + reason);
+                    engine.trace("controller: node " + node.id() + " deactivated: " + reason);
                 }
                 case ControllerEffect.SessionEnded(var id, _, var cause) ->
-                        engine.trace("controller: broker " + id + " is gone: " + cause);
+                        engine.trace(
+                                "controller: the session of broker " + id + " ended: " + cause);
                 case ControllerEffect.Probe probe -> probe(probe);
                 case ControllerEffect.Identify probe -> identify(probe);
                 case ControllerEffect.RegistrationRejected(_, var rejection) ->
@@ -212,7 +213,7 @@ final class SimControllerDriver {
     private void reply(long commandId, CommandOutcome outcome) {
         var caller = callers.remove(commandId);
         if (caller == null) {
-            simulation.checker().fail("R", "a command was answered twice: " + outcome);
+            simulation.checker().fail("R", "a command was completed twice: " + outcome);
             return;
         }
         switch (outcome) {
@@ -226,7 +227,8 @@ final class SimControllerDriver {
         }
     }
 
-    /// Refused where no process listens; nothing but time tells where nobody answers.
+    /// Simulates a connection attempt. It is refused if the machine is reachable and the process is
+    /// down, and times out if the machine is unreachable.
     private void probe(ControllerEffect.Probe probe) {
         var target = simulation.node(probe.nodeId());
         var isUnreachable = !simulation.net().isOpen(node.id(), target.id());

@@ -13,8 +13,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
-/// A broker's way to the controller: a request over the network to the node that it believes in, an
-/// answer that may be lost, late or come after the caller gave up.
+/// Sends a simulated broker's commands over the simulated network to the voter that it presumes to
+/// be the controller. A response may be lost, or arrive after the caller has timed out.
 final class SimControllerGateway implements ControllerGateway {
 
     private final ClusterSimulation simulation;
@@ -33,7 +33,7 @@ final class SimControllerGateway implements ControllerGateway {
         return 1 + engine.nextInt(ClusterSimulationPlan.VOTERS);
     }
 
-    /// The voter to ask next.
+    /// Returns the node ID of the voter to contact next.
     int presumedController() {
         var voter = node.voter();
         if (voter != null) {
@@ -56,7 +56,7 @@ final class SimControllerGateway implements ControllerGateway {
                 timeout.toMillis(),
                 "gateway timeout",
                 () -> {
-                    if (response.complete(new CommandOutcome.Unknown("no answer"))) {
+                    if (response.complete(new CommandOutcome.Unknown("timed out"))) {
                         onLeaderHint(OptionalInt.empty());
                     }
                 });
@@ -99,7 +99,7 @@ final class SimControllerGateway implements ControllerGateway {
         var packet =
                 SimNetwork.Packet.of(
                         node,
-                        "answer",
+                        "response",
                         () -> {
                             if (node.runId() != runId) {
                                 return;
@@ -114,6 +114,6 @@ final class SimControllerGateway implements ControllerGateway {
 
     @Override
     public BrokerSession openSession(int nodeId, UUID incarnation) {
-        throw new UnsupportedOperationException("SimBroker has its own");
+        throw new UnsupportedOperationException("SimBroker uses SimHeartbeatSession instead");
     }
 }

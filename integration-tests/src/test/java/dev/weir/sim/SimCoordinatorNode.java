@@ -7,13 +7,14 @@ import dev.weir.metadata.image.ClusterImage;
 
 import org.jspecify.annotations.Nullable;
 
-/// A node: follows the metadata as it hears of it, and coordinates the groups while it believes to
-/// lead their partition. Does what `GroupCoordinator` does.
+/// A node in [GroupSimulation] that stands in for `GroupCoordinator`. It receives metadata with a
+/// delay, and coordinates the groups while its image shows it as the leader of the offsets
+/// partition.
 final class SimCoordinatorNode implements SimulationEngine.Process {
 
     private static final int TICK_MS = 100;
 
-    /// How often offsets are looked through for those that nobody came back for.
+    /// The interval between checks for expired offsets.
     private static final int EXPIRY_MS = 1_000;
 
     private final GroupSimulation simulation;
@@ -60,7 +61,8 @@ final class SimCoordinatorNode implements SimulationEngine.Process {
         return image;
     }
 
-    /// The groups that it coordinates, or begins to.
+    /// Returns the shard that this node is loading or coordinating, or `null` if it is not the
+    /// leader.
     @Nullable SimShardRuntime shardRuntime() {
         return shardRuntime;
     }
@@ -86,7 +88,7 @@ final class SimCoordinatorNode implements SimulationEngine.Process {
         pausedUntilMs = Math.max(pausedUntilMs, engine.nowMs() + ms);
     }
 
-    /// Hears nothing new of the metadata for a while.
+    /// Withholds metadata updates from this node for `ms` milliseconds.
     void blockMetadata(int ms) {
         metadataBlockedUntilMs = engine.nowMs() + ms;
     }
@@ -99,7 +101,7 @@ final class SimCoordinatorNode implements SimulationEngine.Process {
         deliverImage(simulation.metadata().latest());
     }
 
-    /// An image is on its way to it.
+    /// Schedules the delivery of a metadata image.
     void deliverImage(ClusterImage next) {
         long waitMs = Math.max(0, metadataBlockedUntilMs - engine.nowMs());
         engine.deliverTo(this, waitMs + 1 + engine.nextInt(40), "image", () -> onImage(next));
@@ -131,7 +133,8 @@ final class SimCoordinatorNode implements SimulationEngine.Process {
         }
     }
 
-    /// Something for a group's coordinator.
+    /// Passes an event to the coordinator, or tells the listener that this node is not the
+    /// coordinator.
     void submit(String group, long number, GroupEvent event, GroupListener listener) {
         if (shardRuntime != null && shardRuntime.isCoordinating()) {
             shardRuntime.submit(group, number, event, listener);

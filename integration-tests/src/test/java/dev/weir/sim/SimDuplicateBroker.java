@@ -24,11 +24,11 @@ final class SimDuplicateBroker implements SimulationEngine.Process {
 
     /// The identity that the process shares with the running node.
     enum Kind {
-        /// The node id, with a newly formatted disk.
+        /// The node ID, with a newly formatted disk.
         SAME_ID,
-        /// The node id and a copy of the disk.
+        /// The node ID and a copy of the disk.
         CLONE,
-        /// The node id, a copy of the disk, and both advertised addresses.
+        /// The node ID, a copy of the disk, and both advertised addresses.
         CLONE_WITH_ADDRESSES,
         /// Only the client address.
         SAME_CLIENT_ADDRESS,
@@ -54,7 +54,7 @@ final class SimDuplicateBroker implements SimulationEngine.Process {
     private long runId;
     private boolean wasRejected;
 
-    /// Stands for the file that `DuplicateNodeMarker` writes.
+    /// Stands in for the file that `DuplicateNodeMarker` writes.
     private boolean hasMarker;
 
     SimDuplicateBroker(ClusterSimulation simulation, Kind kind, SimNode original) {

@@ -31,18 +31,18 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 
-/// What the gateway reaches: its own replicas, and other nodes over streams that keep their order,
-/// stall and break.
+/// Models the environment of the forwarding node in [ForwardingSimulation]: its local replicas, and
+/// its streams to other nodes. Streams preserve order but can stall and break.
 final class SimForwardingNetwork implements LeaderLocator, PartitionRegistry {
 
-    /// Requests without an answer that a stream takes.
+    /// The maximum number of in-flight requests per stream.
     private static final int WINDOW = 6;
 
     private final ForwardingSimulation simulation;
     private final SimulationEngine engine;
     private final List<Stream> streams = new ArrayList<>();
 
-    /// What has reached a node and waits for its turn there.
+    /// The queued events of each node, indexed by node ID.
     private final List<ArrayDeque<Runnable>> inboxes = new ArrayList<>();
 
     private final long[] pausedUntilMs = new long[ForwardingSimulation.NODES + 1];
@@ -55,7 +55,7 @@ final class SimForwardingNetwork implements LeaderLocator, PartitionRegistry {
         }
     }
 
-    /// A stream breaks.
+    /// Breaks a random stream.
     void breakStream() {
         if (!streams.isEmpty()) {
             simulation.counters().brokenStreams++;
@@ -63,19 +63,20 @@ final class SimForwardingNetwork implements LeaderLocator, PartitionRegistry {
         }
     }
 
-    /// Another node stands still, and its connections stay open.
+    /// Pauses a random remote node without closing its connections.
     void pause() {
         simulation.counters().pauses++;
         int node = 2 + engine.nextInt(ForwardingSimulation.NODES - 1);
         pausedUntilMs[node] = engine.nowMs() + engine.pick(100, 500, 1_500);
     }
 
-    /// Batches wait at the replicas of the gateway, which hear of new leaders nevertheless.
+    /// Pauses the processing of batches on the gateway's replicas, which still learn of leader
+    /// changes.
     void pauseReplicas() {
         pausedUntilMs[ForwardingSimulation.GATEWAY] = engine.nowMs() + engine.pick(20, 100, 300);
     }
 
-    /// Events of a node run in the order in which they were brought to it.
+    /// Queues an event on a node. A node's events run in FIFO order.
     private void enqueue(int node, long delayMs, String label, Runnable task) {
         inboxes.get(node).add(task);
         engine.schedule(delayMs, label, () -> runNext(node, label));
@@ -177,7 +178,7 @@ final class SimForwardingNetwork implements LeaderLocator, PartitionRegistry {
             engine.schedule(
                     1 + engine.nextInt(30),
                     "stream ended",
-                    () -> events.onEnded(this, new IllegalStateException("cut")));
+                    () -> events.onEnded(this, new IllegalStateException("stream broken")));
         }
 
         @Override
@@ -187,7 +188,8 @@ final class SimForwardingNetwork implements LeaderLocator, PartitionRegistry {
         }
     }
 
-    /// An answer on its way back over a stream, in the words of the leader's door.
+    /// Returns the leader's response over the stream, with errors mapped as the leader's protocol
+    /// adapter would map them.
     private final class ResponseRelay implements ProduceListener {
 
         private final Stream stream;
@@ -202,7 +204,7 @@ final class SimForwardingNetwork implements LeaderLocator, PartitionRegistry {
         public void onOutcome(ProduceOutcome outcome) {
             engine.schedule(
                     1 + engine.nextInt(8),
-                    "answer",
+                    "response",
                     () -> {
                         if (stream.isClosed) {
                             return;

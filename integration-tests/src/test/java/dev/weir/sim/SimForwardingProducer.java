@@ -20,11 +20,11 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.Set;
 
-/// A program that sends numbered batches over one connection after the other, without waiting for
-/// answers.
+/// A producer in [ForwardingSimulation] that pipelines numbered batches over a series of
+/// connections, and checks the outcome of each batch.
 final class SimForwardingProducer {
 
-    /// Above the batches of one connection.
+    /// The size of the range of batch numbers reserved for one connection.
     private static final long MAX_BATCHES = 100_000;
 
     private static final byte[] VALUE = {1};
@@ -70,7 +70,8 @@ final class SimForwardingProducer {
         }
     }
 
-    /// The connection over which a batch was sent: order is promised for each.
+    /// Returns the connection over which a batch was sent. Ordering is guaranteed only within a
+    /// connection.
     static long connection(long number) {
         return number / MAX_BATCHES;
     }
@@ -84,7 +85,8 @@ final class SimForwardingProducer {
         engine.schedule(engine.nextInt(100), "send", this::send);
     }
 
-    /// The program goes away, and another one comes.
+    /// Closes the connection, abandoning its pending batches, and opens a new one as a new
+    /// producer.
     void reconnect() {
         for (var batch : batches) {
             batch.isAbandoned |= !batch.isCompleted;
@@ -112,7 +114,7 @@ final class SimForwardingProducer {
         }
     }
 
-    /// The number travels as the record's time.
+    /// Encodes a batch, with its number in the record's timestamp.
     private ByteBuffer bytes(Batch batch) {
         var builder = new RecordBatchBuilder(Compression.NONE, 1_024);
         builder.tryAppend(batch.number, null, VALUE, List.of());
@@ -122,14 +124,14 @@ final class SimForwardingProducer {
         return builder.build();
     }
 
-    /// When all is over.
+    /// Checks every batch at the end of the run.
     void checkFinalState() {
         for (var batch : batches) {
             batch.checkFinalState();
         }
     }
 
-    /// What is heard of one batch.
+    /// One sent batch and the callbacks received for it.
     private final class Batch implements BatchListener {
 
         final long number;
@@ -151,7 +153,7 @@ final class SimForwardingProducer {
         public void onBytesReleased() {
             if (isReleased) {
                 simulation.reportViolation(
-                        "Z", "the bytes of " + number + " are given back twice", null);
+                        "Z", "the buffer of batch " + number + " was released twice", null);
             }
             isReleased = true;
         }
@@ -159,7 +161,8 @@ final class SimForwardingProducer {
         private void markCompleted(String outcome) {
             engine.trace(number + " " + outcome);
             if (isCompleted) {
-                simulation.reportViolation("Z", number + " is answered twice: " + outcome, null);
+                simulation.reportViolation(
+                        "Z", "batch " + number + " was completed twice: " + outcome, null);
             }
             isCompleted = true;
         }
@@ -170,13 +173,15 @@ final class SimForwardingProducer {
             var found = simulation.partitions().get(partition).committedAt(receipt.baseOffset());
             if (found != number) {
                 simulation.reportViolation(
-                        "A1", number + " is acknowledged, and " + found + " is there", null);
+                        "A1",
+                        "batch " + number + " was acknowledged at the offset of batch " + found,
+                        null);
             }
         }
 
         @Override
         public void onRejected(ApiError error) {
-            markCompleted("refused: " + error.reason());
+            markCompleted("rejected: " + error.reason());
             hasFailed = true;
             isRejected = error.reason() != ErrorReason.OUTCOME_UNKNOWN;
             if (isRejected) {
@@ -186,15 +191,21 @@ final class SimForwardingProducer {
             }
             if (GAPS.contains(error.reason()) && !followsFailedBatch()) {
                 simulation.reportViolation(
-                        "U", number + " is refused for a gap that is none", null);
+                        "U",
+                        "batch "
+                                + number
+                                + " was rejected for a sequence gap although no earlier batch"
+                                + " failed",
+                        null);
             }
             if (producerId == producerIds[partition]) {
                 newProducerId(partition);
             }
         }
 
-        /// Or behind one that was appended by a leader of this node, and may be lost with it: that
-        /// holds nobody up.
+        /// Returns whether an earlier batch of this producer has failed or has an uncertain
+        /// outcome. A batch that a local leader has appended may be lost with that leader, and does
+        /// not hold back later batches.
         private boolean followsFailedBatch() {
             return batches.stream()
                     .anyMatch(
@@ -212,14 +223,15 @@ final class SimForwardingProducer {
             if (isAbandoned) {
                 simulation.counters().dropped++;
             } else if (!isCompleted) {
-                simulation.reportViolation("H", number + " is never answered", null);
+                simulation.reportViolation("H", "batch " + number + " never got a response", null);
             }
             if (!isCompleted && !isReleased) {
                 simulation.reportViolation(
-                        "Z", "the bytes of " + number + " are never given back", null);
+                        "Z", "the buffer of batch " + number + " was never released", null);
             }
             if (isRejected && simulation.partitions().get(partition).isCommitted(number)) {
-                simulation.reportViolation("A3", number + " is refused, and stored", null);
+                simulation.reportViolation(
+                        "A3", "batch " + number + " was rejected but is stored", null);
             }
         }
     }

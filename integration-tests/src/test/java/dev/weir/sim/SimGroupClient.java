@@ -9,12 +9,13 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.Optional;
 
-/// A program that is a member of a group, through all lives of its process.
+/// The base class of simulated consumer group members. Models an application's poll loop and its
+/// process, which can exit, crash, pause and restart.
 abstract class SimGroupClient implements SimGroupStream.Client {
 
-    /// What stays the same when it is started again.
+    /// The configuration of a client, which is the same after a restart.
     ///
-    /// @param instanceId empty: no static member
+    /// @param instanceId the instance ID, or empty for a dynamic member
     record Profile(String name, String group, String instanceId, GroupSubscription subscription) {}
 
     final GroupSimulation simulation;
@@ -33,16 +34,17 @@ abstract class SimGroupClient implements SimGroupStream.Client {
         this.readings = new SimConsumerPositions(simulation, profile.group());
     }
 
-    /// A new life begins: joins.
+    /// Initializes a new process and joins the group.
     abstract void begin();
 
-    /// The program is free: does what it was told, reads, commits.
+    /// Runs one iteration of the poll loop: applies assignment changes, reads and commits.
     abstract void poll();
 
-    /// Leaves in order; the process ends by itself.
+    /// Leaves the group gracefully and then exits.
     abstract void close();
 
-    /// Whether a commit from before that time is not answered.
+    /// Returns whether a commit or other request sent before the virtual time `ms` is still
+    /// outstanding.
     abstract boolean isWaitingSince(long ms);
 
     abstract @Nullable SimGroupStream stream();
@@ -86,7 +88,7 @@ abstract class SimGroupClient implements SimGroupStream.Client {
         }
     }
 
-    /// Something is to be done; the program does it when it is free.
+    /// Schedules an immediate poll, which is skipped if the application is busy.
     final void wakeUp() {
         engine.scheduleOn(
                 this,
@@ -99,7 +101,7 @@ abstract class SimGroupClient implements SimGroupStream.Client {
                 });
     }
 
-    /// The process ends by itself, and is started again after a while.
+    /// Ends the process normally. It restarts after a random delay.
     final void exit() {
         engine.trace(profile.name() + " exits");
         var last = stream();
@@ -109,12 +111,12 @@ abstract class SimGroupClient implements SimGroupStream.Client {
         terminate();
     }
 
-    /// The process dies.
+    /// Kills the process. It restarts after a random delay.
     ///
-    /// @param nodeDetectionMs when the coordinator learns that its stream is over
+    /// @param nodeDetectionMs the delay until the coordinator notices the broken stream
     final void crash(int nodeDetectionMs) {
         if (runId > 0) {
-            engine.trace(profile.name() + " dies");
+            engine.trace(profile.name() + " crashes");
             var last = stream();
             if (last != null) {
                 last.breakConnection(0, nodeDetectionMs);
@@ -131,14 +133,14 @@ abstract class SimGroupClient implements SimGroupStream.Client {
         engine.schedule(50 + engine.nextInt(isLong ? 7_000 : 1_500), "start", this::start);
     }
 
-    /// The process is stopped for a while.
+    /// Pauses the whole process for `ms` milliseconds.
     final void pause(int ms) {
         if (runId > 0) {
             pausedUntilMs = Math.max(pausedUntilMs, engine.nowMs() + ms);
         }
     }
 
-    /// The program is busy with a record; its membership is not.
+    /// Keeps the application from polling for `ms` milliseconds. The membership protocol continues.
     final void blockFor(int ms) {
         busyUntilMs = engine.nowMs() + ms;
     }
@@ -154,26 +156,27 @@ abstract class SimGroupClient implements SimGroupStream.Client {
         return stream() != null;
     }
 
-    /// Returns a member id that was never used before.
+    /// Returns a member ID that was never used before.
     final String newMemberId() {
         return idPrefix() + simulation.nextNumber();
     }
 
-    /// Of the member ids that this life of the process gets.
+    /// Returns the prefix shared by all member IDs of the current process.
     private String idPrefix() {
         return profile.name() + "." + startCount + ".";
     }
 
-    /// Whether the group's member with this one's instance id is this very process.
+    /// Returns whether the group member with this client's instance ID belongs to the current
+    /// process.
     final boolean ownsInstanceId() {
         return simulation.checker().members(profile.group()).values().stream()
                 .filter(member -> member.instanceId().equals(profile.instanceId()))
                 .anyMatch(member -> member.memberId().startsWith(idPrefix()));
     }
 
-    /// Opens a stream to whoever is said to coordinate.
+    /// Opens a stream to the presumed coordinator and sends a join request.
     ///
-    /// @param memberId empty: as a new one
+    /// @param memberId the member ID to resume, or empty to join as a new member
     final SimGroupStream join(String memberId) {
         var stream =
                 new SimGroupStream(simulation, profile.group(), this, simulation.coordinator());

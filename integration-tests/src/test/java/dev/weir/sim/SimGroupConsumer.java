@@ -27,23 +27,24 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// A process with the real [GroupMemberCore]: does around it what `Membership` does, and reads as a
-/// program on `Consumer` does. Membership goes on while the program is busy.
+/// A simulated consumer that runs the real [GroupMemberCore]. It stands in for `MembershipManager`
+/// and for an application that uses `Consumer`. The membership protocol continues while the
+/// application is busy.
 final class SimGroupConsumer extends SimGroupClient {
 
-    private static final RuntimeException CAUSE = new IllegalStateException("not the member's");
+    private static final RuntimeException CAUSE = new IllegalStateException("simulated rejection");
 
     private @Nullable GroupMemberCore<Long> core;
     private @Nullable SimGroupStream stream;
     private long streamId;
 
-    /// Of the newest assignment.
+    /// The member ID in the latest assignment.
     private String memberId = "";
 
     private boolean isChanged;
     private long tickAtMs;
 
-    /// What the program committed, and when.
+    /// A commit that the application has requested, with its virtual time.
     private record Commit(
             long atMs,
             SortedMap<TopicIdPartition, SimConsumerPositions.Position> positionsAtCommit) {}
@@ -52,10 +53,10 @@ final class SimGroupConsumer extends SimGroupClient {
 
     private long lastCommit;
 
-    /// The commit after which the process goes; negative: it stays.
+    /// The commit after which the process exits, or -1 if it is not closing.
     private long finalCommit = -1;
 
-    /// The request that is on its way.
+    /// The offsets of the commit request in flight.
     private Map<GroupTopicPartition, CommittedOffset> sent = Map.of();
 
     SimGroupConsumer(GroupSimulation simulation, Profile profile) {
@@ -109,7 +110,7 @@ final class SimGroupConsumer extends SimGroupClient {
 
     private GroupMemberCore<Long> member() {
         if (core == null) {
-            throw new IllegalStateException(profile.name() + " has not begun");
+            throw new IllegalStateException(profile.name() + " has not started");
         }
         return core;
     }
@@ -142,7 +143,7 @@ final class SimGroupConsumer extends SimGroupClient {
         step(member().commit(offsets, lastCommit, nowNs()));
     }
 
-    /// Commits, waits for the answer, and goes.
+    /// Commits, and exits once the commit has completed.
     @Override
     void close() {
         if (finalCommit < 0) {
@@ -195,7 +196,7 @@ final class SimGroupConsumer extends SimGroupClient {
                     engine.scheduleOn(
                             this,
                             1,
-                            "node asked",
+                            "node probe",
                             () -> step(member().onProbeResult(id, true, nowNs())));
             case GroupMemberEffect.Acknowledge<?>(long epoch) ->
                     send(number -> new GroupEvent.Acknowledged(number, epoch));
@@ -284,7 +285,7 @@ final class SimGroupConsumer extends SimGroupClient {
             }
             case GroupEffect.StreamCommitResponse response -> onCommitResponse(response);
             case GroupEffect.StreamEnded _, GroupEffect.MemberLeft _, GroupEffect.Response _ ->
-                    throw new IllegalStateException("not for a member: " + effect);
+                    throw new IllegalStateException("unexpected effect for a member: " + effect);
         }
     }
 
@@ -314,12 +315,15 @@ final class SimGroupConsumer extends SimGroupClient {
             boolean isRejected = member().rejection() != null;
             if (reason == GroupError.INSTANCE_ID_IN_USE && isRejected && ownsInstanceId()) {
                 throw new InvariantViolation(
-                        "L", profile.name() + " is turned away for its own sake");
+                        "L",
+                        profile.name()
+                                + " was rejected because its instance ID is in use by its own"
+                                + " process");
             }
         }
     }
 
-    /// As the statuses say it of which the wire is made.
+    /// Maps an error as the client would map the corresponding gRPC status.
     private static MembershipEndReason toMembershipEnd(@Nullable GroupError reason) {
         return switch (reason) {
             case null -> new MembershipEndReason.Disconnected(0);
@@ -335,7 +339,7 @@ final class SimGroupConsumer extends SimGroupClient {
         return engine.nowMs() * 1_000_000;
     }
 
-    /// Topics are told apart by id; what they are called does not matter here.
+    /// Converts a partition without its topic name, because topics are identified by ID here.
     private static GroupTopicPartition toGroupPartition(TopicIdPartition partition) {
         return new GroupTopicPartition("", partition.topicId().toString(), partition.partition());
     }

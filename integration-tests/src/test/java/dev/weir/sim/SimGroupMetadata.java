@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.UUID;
 
-/// The cluster's metadata as far as groups need it: the topics, and who leads the partition in
-/// which groups are written down. Nodes hear of changes late, but in order.
+/// Models the cluster metadata that consumer groups need: the topics, and the leader of the offsets
+/// partition. Nodes receive changes with a delay, but in order.
 final class SimGroupMetadata {
 
     private static final UUID GROUPS = new UUID(0, 1);
@@ -34,12 +34,12 @@ final class SimGroupMetadata {
         return latest;
     }
 
-    /// The partition in which all groups are.
+    /// Returns the state of the single offsets partition, which holds all groups.
     static PartitionState groupsPartition(ClusterImage image) {
         return image.topics().topic(GROUPS).orElseThrow().partitions().getFirst();
     }
 
-    /// Makes the groups' topic, led by a node.
+    /// Creates the offsets topic with the given leader.
     void start(int leader) {
         change(
                 List.of(
@@ -48,7 +48,8 @@ final class SimGroupMetadata {
         simulation.log().changeLeader(0);
     }
 
-    /// Makes another node the leader, or the same one in another epoch.
+    /// Makes a node the leader of the offsets partition in a new epoch. It may be the current
+    /// leader.
     void lead(int leader) {
         var before = groupsPartition(latest);
         int epoch = before.leaderEpoch() + 1;
@@ -61,7 +62,7 @@ final class SimGroupMetadata {
                                 GROUPS, 0, state(leader, epoch, before.partitionEpoch() + 1))));
     }
 
-    /// Makes a topic anew: another one of that name is deleted first.
+    /// Creates a topic, first deleting any existing topic with that name.
     void create(String name, int partitions) {
         var records = new ArrayList<MetadataRecord>();
         latest.topics()

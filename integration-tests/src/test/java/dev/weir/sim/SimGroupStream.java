@@ -10,16 +10,19 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.function.LongFunction;
 
-/// A member's stream to the node that is said to coordinate its group: keeps the order, takes time,
-/// and loses what is on its way when it breaks.
+/// A simulated stream between a group member and its presumed coordinator. It delivers messages in
+/// order after a random delay, and loses those in flight when it breaks.
 final class SimGroupStream implements GroupListener {
 
-    /// A member's process.
+    /// The member's end of the stream.
     interface Client extends SimulationEngine.Process {
 
         void onEffect(SimGroupStream stream, GroupEffect effect);
 
-        /// @param reason `null`: the way broke, or the coordinator is another one
+        /// Called when the stream ends.
+        ///
+        /// @param reason the error, or `null` if the connection broke, the member left, or the node
+        ///   is not the coordinator
         void onEnded(SimGroupStream stream, @Nullable GroupError reason);
     }
 
@@ -33,7 +36,9 @@ final class SimGroupStream implements GroupListener {
     private long downAtMs;
     private boolean isBroken;
 
-    /// @param node `null`: whoever was asked does not know a coordinator
+    /// Opens a stream.
+    ///
+    /// @param node the presumed coordinator, or `null` if none was found
     SimGroupStream(
             GroupSimulation simulation,
             String group,
@@ -61,9 +66,9 @@ final class SimGroupStream implements GroupListener {
         return client;
     }
 
-    /// Says something to the coordinator.
+    /// Sends an event to the coordinator.
     ///
-    /// @param event made with the stream's number
+    /// @param event creates the event from the stream's number
     void send(LongFunction<GroupEvent> event) {
         if (isBroken || node == null) {
             return;
@@ -81,7 +86,7 @@ final class SimGroupStream implements GroupListener {
                 });
     }
 
-    /// The client gives it up.
+    /// Closes the stream from the client's side.
     void close() {
         send(GroupEvent.Disconnected::new);
         simulation.streams().remove(this);
@@ -125,7 +130,8 @@ final class SimGroupStream implements GroupListener {
         return 1 + engine.nextInt(simulation.plan().delayMs());
     }
 
-    /// The way breaks: what is on it is lost, and each side hears of it in its own time.
+    /// Breaks the connection. Messages in flight are lost, and each side notices after its own
+    /// delay.
     void breakConnection(int clientDetectionMs, int nodeDetectionMs) {
         simulation.streams().remove(this);
         if (isBroken || node == null) {

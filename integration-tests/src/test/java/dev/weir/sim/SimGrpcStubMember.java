@@ -16,16 +16,18 @@ import java.util.Queue;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// A member on a stub and a loop, as `group.proto` has it: stops reading what an assignment does
-/// not list, commits, acknowledges. A second thread processes for it, and may commit what it had at
-/// hand when the partition is gone already.
+/// A simulated group member that uses the protocol of `group.proto` directly, as a plain gRPC
+/// client would. On each assignment it stops reading the revoked partitions, commits and
+/// acknowledges.
+///
+/// It also models a worker thread that may commit offsets after their partition has been revoked.
 final class SimGrpcStubMember extends SimGroupClient {
 
     private static final int JOIN_TIMEOUT_MS = 3_000;
 
-    /// What the second thread has finished.
+    /// Offsets that the worker thread commits after the revocation.
     ///
-    /// @param epoch that it knew when it began
+    /// @param epoch the member epoch in which it started processing
     private record LateCommit(long epoch, SortedMap<TopicIdPartition, Long> offsets) {}
 
     private @Nullable SimGroupStream stream;
@@ -47,7 +49,7 @@ final class SimGrpcStubMember extends SimGroupClient {
         open();
     }
 
-    /// What was known of the membership is worth nothing.
+    /// Discards the membership, so that the next join is as a new member.
     private void resetMembership() {
         memberId = "";
         epoch = 0;
@@ -123,7 +125,7 @@ final class SimGrpcStubMember extends SimGroupClient {
                 }
             }
             case GroupEffect.StreamEnded _, GroupEffect.MemberLeft _, GroupEffect.Response _ ->
-                    throw new IllegalStateException("not for a member: " + effect);
+                    throw new IllegalStateException("unexpected effect for a member: " + effect);
         }
     }
 
@@ -181,6 +183,6 @@ final class SimGrpcStubMember extends SimGroupClient {
                 return;
             }
         }
-        engine.scheduleOn(this, 20 + engine.nextInt(200), "join again", this::open);
+        engine.scheduleOn(this, 20 + engine.nextInt(200), "rejoin", this::open);
     }
 }

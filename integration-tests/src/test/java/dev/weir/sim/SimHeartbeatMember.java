@@ -20,7 +20,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongFunction;
 
-/// A KIP-848 member that reports only changes, as the Java client and librdkafka do.
+/// A simulated consumer that uses the KIP-848 heartbeat protocol and reports only changes, as the
+/// Java client and librdkafka do.
 ///
 /// It sends its subscription and its owned partitions when it joins and after a failed request.
 /// Otherwise it sends the owned partitions only if they differ from its last report. It adopts a
@@ -147,7 +148,7 @@ final class SimHeartbeatMember extends SimGroupClient {
         var revoked = readings.partitions();
         revoked.removeAll(assignment);
         readings.stopReading(revoked);
-        // Stands for the OffsetFetch with which a client starts on a partition.
+        // Stands in for the OffsetFetch request that a client sends for a new partition.
         var offsets = simulation.checker().offsets(profile.group());
         for (var partition : assignment) {
             if (!readings.partitions().contains(partition)) {

@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.OptionalInt;
 
-/// A broker's heartbeat stream to the controller that it believes in: opened again elsewhere when
-/// nothing is heard of it.
+/// A simulated broker's heartbeat stream to the presumed controller. The stream is reopened,
+/// possibly to another voter, when responses stop.
 final class SimHeartbeatSession {
 
     private static final int TIMEOUT_MS = 600;
@@ -22,7 +22,7 @@ final class SimHeartbeatSession {
     private long lastResponseMs;
     private long offset;
 
-    /// Whoever was asked last said who leads.
+    /// Whether the last voter contacted named the current leader.
     private boolean isHinted;
 
     SimHeartbeatSession(ClusterSimulation simulation, SimNode node, SimControllerGateway gateway) {
@@ -73,7 +73,7 @@ final class SimHeartbeatSession {
         engine.deliverTo(
                 node,
                 net.orderedMs(target.id(), node.id(), SimNetwork.LANE_CONTROL),
-                "heartbeat heard",
+                "heartbeat response",
                 () -> {
                     if (leads) {
                         lastResponseMs = engine.nowMs();
@@ -128,7 +128,7 @@ final class SimHeartbeatSession {
         }
     }
 
-    /// What the controller sees of this process's death, if the network lets it.
+    /// Closes the stream after the broker has died, if the network lets the controller notice.
     void onProcessDied() {
         var target = controllerNode;
         if (target != null && net.isOpen(node.id(), target.id())) {

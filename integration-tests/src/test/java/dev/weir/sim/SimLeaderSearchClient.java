@@ -7,14 +7,22 @@ import dev.weir.broker.routing.core.Leadership;
 
 import org.jspecify.annotations.Nullable;
 
-/// One question after the other, or one stream after the other, each with a search of its own, and
-/// judged by what it is told.
+/// A client in [LeaderSearchSimulation] that issues a series of requests, or of streams, and checks
+/// the decisions of the [LeaderRetryPolicy] that each one uses.
+///
+/// The invariants are:
+/// - `PAST`: nothing is sent to a leader whose epoch is known to be outdated.
+/// - `BUSY`: the same leader is not retried without a backoff.
+/// - `SLOW`: a new leader is tried promptly.
+/// - `EARLY`: the search does not give up before its timeout, or while there is a new leader.
+/// - `LATE`: the search does not continue after its timeout, unless there is a new leader.
 final class SimLeaderSearchClient {
 
-    /// A node that has a question for longer was serving it. Connecting takes less.
+    /// A request that a node has held for this long counts as served, because connecting takes less
+    /// time.
     private static final int HELD_MS = 2_500;
 
-    /// For the messages that are on their way when something changes.
+    /// A tolerance for messages that are in flight when something changes.
     private static final int SLACK_MS = 20;
 
     private final LeaderSearchSimulation simulation;
@@ -22,7 +30,7 @@ final class SimLeaderSearchClient {
     private final boolean isStream;
     private LeaderRetryPolicy search = new LeaderRetryPolicy(0);
 
-    /// Numbers of searches, tries and looks rise: an event with an older one comes too late.
+    /// Increasing counters of attempts and checks. An event with an older number is ignored.
     private int attempts;
 
     private int checks;
@@ -35,10 +43,10 @@ final class SimLeaderSearchClient {
     private long sentAtMs;
     private long failedAtMs;
 
-    /// The newest epoch that somebody named.
+    /// The highest leader epoch seen in this search.
     private int epochKnown;
 
-    /// Since when nobody has served, and how long that may last.
+    /// The time since which no leader has served the request, and the limit on that wait.
     private long unservedSinceMs;
 
     private long timeoutMs;
@@ -82,7 +90,10 @@ final class SimLeaderSearchClient {
             case Step.Send(var leader) -> send(leader);
             case Step.Wait(long ms) -> {
                 boolean isLate = unservedMs() > timeoutMs + SLACK_MS;
-                require(target != null || !isLate, "LATE", "still waits after " + unservedMs());
+                require(
+                        target != null || !isLate,
+                        "LATE",
+                        "is still waiting after " + unservedMs() + " ms");
                 checkAfter(ms);
             }
             case Step.GiveUp _ -> onTimeout();
@@ -93,7 +104,7 @@ final class SimLeaderSearchClient {
         return engine.nowMs() - unservedSinceMs;
     }
 
-    /// Seldom the node stands still meanwhile.
+    /// Schedules the next check. Rarely the check is six seconds late, as if the node had paused.
     private void checkAfter(long ms) {
         isAsleep = target == null && engine.nextInt(3_000) == 0;
         if (isAsleep) {
@@ -102,7 +113,7 @@ final class SimLeaderSearchClient {
         int number = ++checks;
         engine.schedule(
                 isAsleep ? 6_000 : ms,
-                "look",
+                "check",
                 () -> {
                     if (checks == number) {
                         check();
@@ -110,12 +121,12 @@ final class SimLeaderSearchClient {
                 });
     }
 
-    // ------------------------------------------------------------------ judged
+    // ------------------------------------------------------------------ invariants
 
     private void require(boolean holds, String invariant, String message) {
         if (!holds) {
             throw new InvariantViolation(
-                    invariant, (isStream ? "a stream " : "a question ") + message);
+                    invariant, (isStream ? "a stream " : "a request ") + message);
         }
     }
 
@@ -125,13 +136,13 @@ final class SimLeaderSearchClient {
     }
 
     private void onTimeout() {
-        require(target == null, "EARLY", "is given up while a node has it");
-        require(unservedMs() >= timeoutMs, "EARLY", "is given up after " + unservedMs());
+        require(target == null, "EARLY", "timed out while an attempt was in flight");
+        require(unservedMs() >= timeoutMs, "EARLY", "timed out after only " + unservedMs() + " ms");
         require(
                 !(simulation.leadership() instanceof Leadership.Leader leader
                         && isNewLeader(leader)),
                 "EARLY",
-                "is given up though there is a new leader");
+                "timed out although there is a new leader");
         simulation.counters().timeouts++;
         if (timeoutMs > LeaderRetryPolicy.LEADER_WAIT_MS) {
             simulation.counters().streamTimeouts++;
@@ -139,7 +150,8 @@ final class SimLeaderSearchClient {
         startLater();
     }
 
-    /// The image of this node has changed: a new leader has to be asked soon.
+    /// Handles a metadata change on the routing node by scheduling a check that a new leader is
+    /// tried promptly.
     void onImageChanged() {
         if (!isIdle && simulation.leadership() instanceof Leadership.Leader leader) {
             if (leader.epoch() < epochKnown) {
@@ -161,23 +173,29 @@ final class SimLeaderSearchClient {
         require(
                 !isOpen || isCurrentTarget || !isNewLeader(leader),
                 "SLOW",
-                "does not ask " + leader);
+                "was not sent to the new leader " + leader);
     }
 
-    // ------------------------------------------------------------------ asked
+    // ------------------------------------------------------------------ attempts
 
     private void send(Leadership.Leader leader) {
-        engine.trace((isStream ? "stream" : "question") + " asks " + leader);
+        engine.trace((isStream ? "stream" : "request") + " is sent to " + leader);
         simulation.counters().requests++;
-        require(leader.epoch() >= epochKnown, "PAST", "asks " + leader + ", knows " + epochKnown);
+        require(
+                leader.epoch() >= epochKnown,
+                "PAST",
+                "was sent to " + leader + " although epoch " + epochKnown + " is known");
         boolean isSame = leader.equals(lastTarget);
-        require(!isSame || engine.nowMs() - failedAtMs >= 10, "BUSY", "asks without a pause");
+        require(
+                !isSame || engine.nowMs() - failedAtMs >= 10,
+                "BUSY",
+                "was retried without a backoff");
         if (target != null) {
             simulation.counters().hungNodesAbandoned++;
             onAttemptEnded();
         }
         if (unservedMs() > timeoutMs + SLACK_MS) {
-            require(isNewLeader(leader), "LATE", "asks again after " + unservedMs());
+            require(isNewLeader(leader), "LATE", "was still retried after " + unservedMs() + " ms");
             simulation.counters().requestsAfterTimeout++;
         }
         target = leader;
@@ -196,7 +214,7 @@ final class SimLeaderSearchClient {
     private void after(long ms, int number, Runnable event) {
         engine.schedule(
                 ms,
-                "answer",
+                "response",
                 () -> {
                     if (attempts == number) {
                         event.run();
@@ -231,7 +249,7 @@ final class SimLeaderSearchClient {
         startLater();
     }
 
-    /// The node that has it does not lead any more.
+    /// Fails the current attempt if `node` was serving it, because the node's leadership has ended.
     void onLeaderChangeAtNode(int node, int epoch) {
         var leader = target;
         if (leader != null && leader.nodeId() == node && (isServed || isHeld)) {
@@ -250,7 +268,9 @@ final class SimLeaderSearchClient {
         }
     }
 
-    /// @param epoch named by a refusal; -1: none
+    /// Ends the current attempt as failed.
+    ///
+    /// @param epoch the leader epoch in the rejection, or -1 if there is none
     private void onFailed(int epoch) {
         simulation.counters().failed++;
         onAttemptEnded();
@@ -265,7 +285,7 @@ final class SimLeaderSearchClient {
         check();
     }
 
-    /// The node that had it has it no more.
+    /// Updates the expected timeout when an attempt ends.
     private void onAttemptEnded() {
         if (isServed) {
             timeoutMs = LeaderRetryPolicy.SERVED_WAIT_MS;

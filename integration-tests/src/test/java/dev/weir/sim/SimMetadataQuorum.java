@@ -11,24 +11,26 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
 
-/// The metadata log as its port promises it, and no better: one committed order; leaders that do
-/// not know that they lead no longer; tails that a later leader takes over, commits or forgets;
-/// proposals that are refused, late, or whose outcome nobody tells; voters that apply late.
+/// Models the Raft metadata log with the weakest behavior that the `MetadataLog` interface allows.
 ///
-/// The reference image is what the committed order makes; every voter must come to the same.
+/// There is one committed order. Leaders may be unaware that they were deposed, a new leader may
+/// commit or discard uncommitted entries, proposals may be rejected, delayed or left with an
+/// unknown outcome, and voters apply entries late.
+///
+/// The *reference image* is the result of applying the committed entries. Every voter must arrive
+/// at the same image.
 final class SimMetadataQuorum {
 
     private static final long TICK_MS = 40;
 
-    /// One place in the log.
+    /// One entry of the log.
     ///
-    /// @param index from 1
-    /// @param proposal `null` for the entry by which a leader begins
+    /// @param index the index, starting at 1, or 0 while the entry is uncommitted
+    /// @param proposal the contents, or `null` for the entry with which a leader starts its term
     record Entry(long index, long term, @Nullable Proposal proposal) {}
 
-    /// What a controller handed in.
-    ///
-    /// @param previous the one proposed before it in the same activation
+    /// A batch that a controller has proposed. `previous` is the preceding proposal of the same
+    /// activation.
     static final class Proposal {
         final SimMetadataVoter author;
         final long authorRunId;
@@ -83,7 +85,7 @@ final class SimMetadataQuorum {
         voters.add(voter);
     }
 
-    /// Who is told what the committed log says, the moment it is committed.
+    /// Sets the listener that receives each batch as it is committed, with the preceding image.
     void onCommitted(BiConsumer<ClusterImage, ApplyResult.Applied> listener) {
         onCommitted = listener;
     }
@@ -92,12 +94,12 @@ final class SimMetadataQuorum {
         engine.schedule(0, "quorum", this::tick);
     }
 
-    /// The image that everything committed makes.
+    /// Returns the image that results from all committed entries.
     ClusterImage reference() {
         return images.getLast();
     }
 
-    /// The image after one entry.
+    /// Returns the image after the entry at `index`.
     ClusterImage imageAfter(long index) {
         return images.get(Math.toIntExact(index));
     }
@@ -110,7 +112,8 @@ final class SimMetadataQuorum {
         return committed.get(Math.toIntExact(index - 1));
     }
 
-    /// The voter that leads the highest term; `null` if it does not know, or is down.
+    /// Returns the leader of the highest term, or `null` if it has stepped down, is paused or is
+    /// down.
     @Nullable SimMetadataVoter leader() {
         for (var voter : voters) {
             if (voter.leadTerm() == maxTerm && maxTerm > 0 && voter.isRunning()) {
@@ -137,7 +140,7 @@ final class SimMetadataQuorum {
         }
     }
 
-    /// Another voter leads, whatever the present leader thinks.
+    /// Elects another voter, if one can reach a majority. The current leader learns of it later.
     void elect() {
         var candidates = new ArrayList<SimMetadataVoter>();
         for (var voter : voters) {
@@ -168,7 +171,7 @@ final class SimMetadataQuorum {
         commitSoon(next, begin);
     }
 
-    /// What of the uncommitted entries the new leader has: its own, or some of another's.
+    /// Chooses the new leader's uncommitted entries: its own, or a prefix of another voter's.
     private void inheritUncommitted(SimMetadataVoter next) {
         var others = new ArrayList<SimMetadataVoter>();
         for (var voter : voters) {
@@ -210,16 +213,17 @@ final class SimMetadataQuorum {
         return reached * 2 > voters.size();
     }
 
-    /// A proposal reaches the log of the one who made it.
+    /// Appends a proposal to the log of the voter that proposed it.
     ///
-    /// @return whether it was appended, which says nothing of its fate
+    /// @return whether it was appended, which does not imply that it will be committed
     boolean append(Proposal proposal) {
         var author = proposal.author;
         if (author.leadTerm() == 0) {
             return false;
         }
         if (author.leadTerm() < lastTerm) {
-            // On a branch that a later leader's commit has ended; the author does not know it.
+            // A later leader has committed, so this entry is lost, but its author is unaware of
+            // that.
             return true;
         }
         var entry = new Entry(0, author.leadTerm(), proposal);
@@ -260,7 +264,8 @@ final class SimMetadataQuorum {
         }
     }
 
-    /// Makes the reference image, and holds the entry against what it was decided on.
+    /// Applies an entry to the reference image, and checks that this is the image from which its
+    /// batch was computed.
     private void applyAndCheck(Entry entry) {
         var proposal = entry.proposal();
         var image = images.getLast();
@@ -285,7 +290,8 @@ final class SimMetadataQuorum {
                                     + proposal.batch.activationId()
                                     + "/"
                                     + proposal.batch.seq()
-                                    + " applied on an image that it was not decided on");
+                                    + " was applied to an image other than the one from which it"
+                                    + " was computed");
                 }
                 lastApplied = proposal;
                 images.add(applied.image());
@@ -294,7 +300,8 @@ final class SimMetadataQuorum {
         }
     }
 
-    /// An activation that was given up and proposed again under the same id is the same one.
+    /// Returns whether a proposal directly follows its predecessor. An activation that was
+    /// abandoned and proposed again with the same ID counts as the same one.
     private boolean follows(Proposal proposal) {
         var previous = proposal.previous;
         var last = lastApplied;
@@ -308,7 +315,7 @@ final class SimMetadataQuorum {
         return isSameActivation || previous == last;
     }
 
-    /// The voter hears of all that is committed, sooner or later.
+    /// Schedules a voter to apply all committed entries after a random delay.
     void scheduleApply(SimMetadataVoter voter, SimMetadataVoter leader) {
         if (!voter.isUp()) {
             return;
@@ -336,7 +343,7 @@ final class SimMetadataQuorum {
                 });
     }
 
-    /// A voter that comes back hears of everything from whoever leads.
+    /// Schedules a restarted voter to catch up from the current leader.
     void catchUp(SimMetadataVoter voter) {
         var now = leader();
         applyLater(voter, now == null ? voters.getFirst() : now, committed.size(), 5);

@@ -19,8 +19,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
-/// One node's place in the quorum: what its disk keeps of the log, and in each life its image and
-/// its controller.
+/// One node's voter in the [SimMetadataQuorum]. Its log survives restarts; its image and its
+/// controller belong to the current process.
 final class SimMetadataVoter implements MetadataLog {
 
     private final SimulationEngine engine;
@@ -86,9 +86,9 @@ final class SimMetadataVoter implements MetadataLog {
         return controller;
     }
 
-    /// A new life: the image is that of some snapshot, the rest of the log is applied again.
+    /// Starts a new process from a random recent snapshot, and replays the rest of the log.
     ///
-    /// @param imageListener told each image of this life
+    /// @param imageListener receives each image of this process
     void start(SimControllerDriver newController, Consumer<ClusterImage> imageListener) {
         controller = newController;
         onImage = imageListener;
@@ -100,7 +100,7 @@ final class SimMetadataVoter implements MetadataLog {
         quorum.catchUp(this);
     }
 
-    /// The process died: its log stays.
+    /// Clears the state of a process that has died. The log is kept.
     void stop() {
         leadTerm = 0;
         isReady = false;
@@ -130,7 +130,7 @@ final class SimMetadataVoter implements MetadataLog {
         }
     }
 
-    /// Applies the committed entries up to one, each once in a life.
+    /// Applies the committed entries up to `endIndex` (inclusive), each once per process.
     void apply(long endIndex) {
         while (applied < endIndex) {
             apply(quorum.entry(applied + 1));
@@ -153,7 +153,12 @@ final class SimMetadataVoter implements MetadataLog {
             onImage.accept(next);
         }
         if (!image.equals(quorum.imageAfter(entry.index()))) {
-            checker.fail("R", "node " + nodeId() + " has another image after " + entry.index());
+            checker.fail(
+                    "R",
+                    "the image of node "
+                            + nodeId()
+                            + " differs from the reference image after index "
+                            + entry.index());
         }
         if (controller != null) {
             controller.onApplied(entry.term(), entry.index(), proposal.batch, result);
@@ -195,12 +200,12 @@ final class SimMetadataVoter implements MetadataLog {
     private void submit(SimMetadataQuorum.Proposal proposal, boolean isRejected, boolean isFaulty) {
         proposal.isSubmitted = true;
         if (isRejected || !quorum.append(proposal)) {
-            completeAsUnknown(proposal, "refused");
+            completeAsUnknown(proposal, "rejected");
         } else if (isFaulty && engine.nextInt(2) == 0) {
             engine.scheduleOn(
                     node,
                     engine.nextInt(60),
-                    "untold",
+                    "proposal timeout",
                     () -> completeAsUnknown(proposal, "timed out"));
         }
     }

@@ -3,17 +3,18 @@ package dev.weir.sim;
 
 import java.util.Arrays;
 
-/// The network: directed edges between nodes, and between clients (endpoint 0) and nodes. An edge
-/// keeps order but for what it is told to delay, loses, repeats, or is cut.
+/// The simulated network of a [ClusterSimulation]: directed links between nodes, and between the
+/// clients (endpoint 0) and nodes. A link preserves order within each lane, except for injected
+/// delays, losses and duplicates, and can be blocked.
 final class SimNetwork {
 
-    /// What keeps its own order on an edge.
+    /// The number of lanes, which are independently ordered channels on one link.
     static final int LANES = 4;
 
     static final int LANE_CONTROL = 2;
     static final int LANE_CLIENT = 3;
 
-    /// The endpoint of all clients.
+    /// The endpoint shared by all clients.
     static final int CLIENTS = 0;
 
     private static final int LATE_MS = 1_000;
@@ -34,7 +35,7 @@ final class SimNetwork {
         this.lastMs = new long[endpoints][endpoints][LANES];
     }
 
-    /// Faults stop, and every cut is undone.
+    /// Stops injecting faults and unblocks all links.
     void heal() {
         isFaulty = false;
         unblockAll();
@@ -68,7 +69,8 @@ final class SimNetwork {
         return blocked.length;
     }
 
-    /// A message for a process, whatever its life when it arrives; may be lost, late, or repeated.
+    /// Sends a message to whichever process runs on the target when it arrives. The message may be
+    /// lost, delayed or duplicated.
     void send(int from, int to, int lane, Packet packet) {
         if (blocked[from][to] || (isFaulty && engine.chance(plan.dropPerMille()))) {
             counters.dropped++;
@@ -94,10 +96,10 @@ final class SimNetwork {
                 });
     }
 
-    /// What travels.
+    /// A message in transit.
     ///
-    /// @param onLoss run if it never arrives, unless its target is down
-    /// @param onDuplicate run for a second copy
+    /// @param onLoss runs if the message is lost, unless its target is down
+    /// @param onDuplicate runs if a second copy is delivered
     record Packet(
             SimulationEngine.Process target,
             String label,
@@ -110,7 +112,8 @@ final class SimNetwork {
         }
     }
 
-    /// Time until something sent now arrives: in order, unless it is one that comes late.
+    /// Returns the delay of a message sent now, in milliseconds. It preserves order unless a late
+    /// delivery is injected.
     long delayMs(int from, int to, int lane) {
         long delay = 1 + engine.nextInt(6);
         if (isFaulty && engine.chance(plan.latePerMille())) {
@@ -120,7 +123,7 @@ final class SimNetwork {
         return inOrderMs(from, to, lane, delay);
     }
 
-    /// As [#delayMs], never out of order.
+    /// Like [#delayMs], but always preserves order.
     long orderedMs(int from, int to, int lane) {
         return inOrderMs(from, to, lane, 1 + engine.nextInt(6));
     }

@@ -13,10 +13,12 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.UUID;
 
-/// One machine with its disk, and the process on it, which may die and come back.
+/// A simulated machine with its disk and its broker process, which can crash, pause, lose power and
+/// restart.
 final class SimNode implements SimulationEngine.Process {
 
-    /// The power goes in the middle of a disk operation; nothing catches it and goes on.
+    /// Aborts a disk operation when the power fails. It is an `Error` so that the code under test
+    /// does not catch it and continue.
     private static final class PowerLossError extends Error {
         private static final long serialVersionUID = 1L;
     }
@@ -36,13 +38,13 @@ final class SimNode implements SimulationEngine.Process {
     private boolean isExiting;
     private boolean isDiskFailing;
 
-    /// As they were when the last process ended, and the one before it.
+    /// The disk as the last process left it, and as the process before that left it.
     private @Nullable SimulatedDisk lastDisk;
 
     private @Nullable SimulatedDisk earlierDisk;
 
-    /// Whether the metadata have heard of the process: of one that they have not, nobody can tell
-    /// that it came after another.
+    /// Whether the current process has registered with the controller. Without a registration, the
+    /// cluster cannot tell that it succeeded an earlier process.
     private boolean isRegistered;
 
     private UUID incarnation = new UUID(0, 0);
@@ -107,7 +109,7 @@ final class SimNode implements SimulationEngine.Process {
         return voter;
     }
 
-    /// The broker of this life; `null` while the process is down.
+    /// Returns the current broker, or `null` while the process is down.
     @Nullable SimBroker broker() {
         return broker;
     }
@@ -132,7 +134,7 @@ final class SimNode implements SimulationEngine.Process {
         return 1_700_000_000_000L + simulation.engine().nowMs();
     }
 
-    /// Processes that ran here so far.
+    /// Returns the number of processes started on this machine.
     long startCount() {
         return startCount;
     }
@@ -152,7 +154,7 @@ final class SimNode implements SimulationEngine.Process {
         try {
             task.run();
         } catch (PowerLossError _) {
-            // Below.
+            // Handled below, through isDying.
         } catch (LogException | IllegalStateException | IllegalArgumentException e) {
             var isExpected = isDying || (isDiskFailing && e instanceof LogException);
             if (!isExpected) {
@@ -160,7 +162,7 @@ final class SimNode implements SimulationEngine.Process {
             }
         }
         if (isDying) {
-            // What was sent before the power went counts.
+            // Messages sent before the power loss still take effect.
             simulation.checker().checkBeforeCrash(this);
             die(true);
         } else if (isExiting) {
@@ -195,33 +197,34 @@ final class SimNode implements SimulationEngine.Process {
                 });
     }
 
-    /// Stops the process for a while, as SIGSTOP does; the network goes on taking what it is sent.
+    /// Pauses the process, as SIGSTOP does. Incoming messages are queued.
     void pause(long ms) {
         pausedUntilMs = Math.max(pausedUntilMs, simulation.engine().nowMs() + ms);
     }
 
-    /// Goes on, and stays as it is.
+    /// Resumes the process and cancels any pending disk fault.
     void resume() {
         pausedUntilMs = 0;
         simulation.engine().resume(this);
         disk.inject(_ -> new DiskFault.None());
     }
 
-    /// The process dies; the system goes on, and its page cache with it.
+    /// Kills the process. The page cache survives.
     void crash() {
         if (isUp()) {
             die(false);
         }
     }
 
-    /// The process ended in order, in the middle of its own event.
+    /// Ends the process normally once its current event has finished.
     void exit() {
         isExiting = true;
     }
 
-    /// The system dies.
+    /// Crashes the machine, which may lose unflushed data.
     ///
-    /// @param isTorn in the middle of one of the next disk operations, or a little later
+    /// @param isTorn whether to delay the crash until the middle of one of the next disk
+    ///   operations, or for 60 ms at most
     void losePower(boolean isTorn) {
         if (!isUp()) {
             boot++;
@@ -276,8 +279,8 @@ final class SimNode implements SimulationEngine.Process {
         simulation.onConnectionsLost(this, last);
     }
 
-    /// One of the next flushes of a log fails: it loses what it was to make durable, and the disk
-    /// says so once.
+    /// Makes the next flush of a segment fail. The flush loses its data, and the disk reports the
+    /// error only once.
     void failDisk() {
         isDiskFailing = true;
         dropOldDisks();
@@ -297,17 +300,18 @@ final class SimNode implements SimulationEngine.Process {
                 });
     }
 
-    /// Whether an I/O error of this disk is part of the plan.
+    /// Returns whether I/O errors on this disk are expected.
     boolean isDiskFailing() {
         return isDiskFailing;
     }
 
-    /// Whether the directory failed, and no process opens it before somebody has looked at it.
+    /// Returns whether the directory is marked as failed, which prevents a start until an operator
+    /// clears the marker.
     private boolean hasFailedMarker() {
         return disk.exists(SimNodeStorage.PATH.resolve(DiskFailureMarker.FILE));
     }
 
-    /// An operator gives a failed directory back, and starts the node.
+    /// Clears the failure marker, if there is one, and restarts the node, as an operator would.
     void repair() {
         if (!hasFailedMarker()) {
             return;
@@ -326,28 +330,28 @@ final class SimNode implements SimulationEngine.Process {
         earlierDisk = null;
     }
 
-    /// The metadata have heard of the process that runs.
+    /// Records that the current process has registered with the controller.
     void onRegistered() {
         isRegistered = true;
     }
 
-    /// The disk as an earlier process left it than the last one of which the metadata have heard;
-    /// `null` if there is none.
+    /// Returns the disk as it was left by a process before the last registered one, or `null` if
+    /// there is none.
     @Nullable SimulatedDisk earlierDisk() {
         return isDiskFailing ? null : earlierDisk;
     }
 
-    /// The disk is what it was earlier. The process must be down.
+    /// Replaces the disk with an older copy. The process must be down.
     ///
-    /// @param isOfEarlierProcess the last one that ran never used it
+    /// @param isOfEarlierProcess whether the copy predates the last process
     void restoreDisk(SimulatedDisk earlier, boolean isOfEarlierProcess) {
-        simulation.engine().trace("node " + id + " has an old disk");
+        simulation.engine().trace("node " + id + " is restored from an old disk");
         disk = earlier.restarted();
         dropOldDisks();
         simulation.checker().onDiskRestored(this, isOfEarlierProcess);
     }
 
-    /// The disk is replaced by an empty one. The process must be down.
+    /// Replaces the disk with an empty one. The process must be down.
     void wipe() {
         dropOldDisks();
         disk = new SimulatedDisk();

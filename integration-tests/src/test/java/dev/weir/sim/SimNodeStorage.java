@@ -47,8 +47,8 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 
-/// The data directory of one life of a node: the real log engine and the real partitions on its
-/// simulated disk, with executors that only queue events.
+/// The data directory of one simulated broker process. Runs the real log engine and partitions on
+/// the simulated disk, with executors that schedule simulation events.
 final class SimNodeStorage implements PartitionRegistry {
 
     static final Path PATH = Path.of("/data");
@@ -76,13 +76,15 @@ final class SimNodeStorage implements PartitionRegistry {
     private boolean isUnproven;
     private final @Nullable SimScrubber scrubber;
 
-    /// Whose logs are damaged so that they cannot be opened.
+    /// The partitions whose logs cannot be opened because of corruption.
     private final Set<TopicIdPartition> offline = new TreeSet<>();
 
     private boolean isFollowing;
     private boolean isFailed;
 
-    /// @param onFailed told once that the directory failed
+    /// Opens the node's data directory.
+    ///
+    /// @param onFailed called once if the directory fails
     SimNodeStorage(
             ClusterSimulation simulation,
             SimNode node,
@@ -108,7 +110,8 @@ final class SimNodeStorage implements PartitionRegistry {
         highWatermarkFile = OffsetCheckpoint.highWatermarks(directory.disk(), PATH);
         highWatermarks = highWatermarkFile.read().orEmpty();
         segmentBytes = engine.pick(1 << 10, 4 << 10, 16 << 10);
-        // In some seeds; the others go on as they did before there was retention.
+        // Retention is enabled in some seeds. The independent draw leaves the other seeds
+        // unchanged.
         var isRemoving = engine.independentRandom(3).nextInt(4) == 0;
         retention =
                 isRemoving ? new RetentionPolicy(-1, 2L * segmentBytes) : RetentionPolicy.FOREVER;
@@ -119,9 +122,9 @@ final class SimNodeStorage implements PartitionRegistry {
                         new PartitionExecutors(
                                 delayedExecutor("turn", 1),
                                 delayedExecutor("read", 4),
-                                delayedExecutor("cut", 10),
+                                delayedExecutor("truncate", 10),
                                 new CompactionScheduler(delayedExecutor("compaction", 50)),
-                                delayedExecutor("look again", 500)),
+                                delayedExecutor("retry", 500)),
                         new FlushScheduler(
                                 delayedExecutor("flush", simulation.plan().flushMs()), 2),
                         new PartitionPorts(links, requests),
@@ -149,7 +152,7 @@ final class SimNodeStorage implements PartitionRegistry {
                 node, 400 + engine.nextInt(2_000), "checkpoint", this::checkpointHighWatermarks);
     }
 
-    /// Makes an empty directory with a new identity.
+    /// Formats an empty data directory with the given identity.
     static void format(SimulatedDisk disk, UUID clusterId, int nodeId, UUID directoryId) {
         disk.createDirectories(PATH);
         disk.syncDirectory(PATH.getRoot());
@@ -210,17 +213,18 @@ final class SimNodeStorage implements PartitionRegistry {
         return directory.directoryId();
     }
 
-    /// Whether the page cache of the last confirmed incarnation is intact.
+    /// Returns whether the page cache of the last registered incarnation is intact.
     boolean isSameBoot() {
         return previousStop != RunningMarker.PreviousShutdown.MACHINE_CRASH;
     }
 
-    /// Incarnations of which one registered last with the directory.
+    /// Returns the incarnations that may have been the last to register with this directory.
     List<UUID> users() {
         return users;
     }
 
-    /// Whether the directory had failed, and was given back.
+    /// Returns whether the directory's contents are unverified, as they are when it returns to
+    /// service after a failure.
     boolean isUnproven() {
         return isUnproven;
     }
@@ -283,7 +287,7 @@ final class SimNodeStorage implements PartitionRegistry {
                     }
                 }
                 case ReplicaChange.Removed removed ->
-                        throw new IllegalStateException("nothing is removed here: " + removed);
+                        throw new IllegalStateException("unexpected replica removal: " + removed);
             }
         }
         if (isUnproven && !isFollowing && !isFailed) {
@@ -304,10 +308,12 @@ final class SimNodeStorage implements PartitionRegistry {
             offline.remove(next.id());
         } catch (LogException e) {
             if (QuarantinePolicy.isCorruption(e)) {
-                simulation.engine().trace("node " + node.id() + " opens not: " + e.getMessage());
+                simulation
+                        .engine()
+                        .trace("node " + node.id() + " cannot open a log: " + e.getMessage());
                 offline.add(next.id());
             }
-            // What is not open serves nothing; the node says why.
+            // The partition stays unavailable, and the failure is reported.
             onLogFailure(e);
             return;
         }
@@ -327,14 +333,16 @@ final class SimNodeStorage implements PartitionRegistry {
                 throw e;
             }
             directory.quarantineLog(next.id(), node.wallMs());
-            simulation.engine().trace("node " + node.id() + " begins anew: " + e.getMessage());
+            simulation
+                    .engine()
+                    .trace("node " + node.id() + " quarantines a log: " + e.getMessage());
             simulation.counters().quarantinedLogs++;
             simulation.checker().onLogQuarantined(node, next.id().partition());
             return PartitionLog.open(directory, next.id(), logConfig(next), mode, node.wallMs());
         }
     }
 
-    /// With which replicas something is wrong, as the controller is told.
+    /// Returns the faulty replicas to report to the controller.
     SortedMap<TopicIdPartition, ReplicaFault> faults() {
         var faults = new TreeMap<TopicIdPartition, ReplicaFault>();
         offline.forEach(id -> faults.put(id, ReplicaFault.OFFLINE));
@@ -358,7 +366,8 @@ final class SimNodeStorage implements PartitionRegistry {
                 .ifPresent(it -> it.applyImage(next.assignment(), next.config(), logConfig(next)));
     }
 
-    /// As the topic has it, but for sizes that make many segments of few batches.
+    /// Returns a log configuration with very small segments, so that a few batches fill many of
+    /// them.
     private LogConfig logConfig(ReplicaChange.Assigned replica) {
         return new LogConfig(
                 segmentBytes,

@@ -9,29 +9,31 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/// The partition in which groups are written down, as its leaders see it: a committed part, and a
-/// tail that the next leader has or has not.
+/// Models the offsets partition in which the coordinator stores its groups: a committed prefix, and
+/// an uncommitted tail that the next leader may or may not have.
 final class SimOffsetsLog {
 
-    /// One record.
+    /// One record of the log.
     ///
-    /// @param metadataOffset of the image on which it was decided
-    /// @param isLast whether its batch ends with it: a leader has all of a batch or nothing
+    /// @param metadataOffset the offset of the metadata image that the coordinator had when it
+    ///   wrote the record
+    /// @param isLast whether the record ends its batch; a leader has either all of a batch or none
+    ///   of it
     record Entry(GroupRecord record, long metadataOffset, boolean isLast) {}
 
     private final GroupSimulation simulation;
     private final SimulationEngine engine;
     private final List<Entry> entries = new ArrayList<>();
 
-    /// How many of the entries are committed.
+    /// The number of committed entries.
     private int committed;
 
-    /// Those that a compaction has looked at.
+    /// The number of entries that have been through a compaction.
     private int cleaned;
 
     private int epoch = -1;
 
-    /// Whether the current leader has committed all that it found.
+    /// Whether the current leader has committed the tail that it inherited.
     private boolean isReady;
 
     private final List<Runnable> readers = new ArrayList<>();
@@ -41,7 +43,7 @@ final class SimOffsetsLog {
         this.engine = simulation.engine();
     }
 
-    /// Another leader takes over, with some of the tail.
+    /// Starts a new leader epoch, keeping a random number of whole batches of the tail.
     void changeLeader(int newEpoch) {
         int kept = committed + engine.nextInt(entries.size() - committed + 1);
         while (kept > committed && !entries.get(kept - 1).isLast()) {
@@ -69,13 +71,12 @@ final class SimOffsetsLog {
                 });
     }
 
-    /// Whether this is the newest leader's epoch.
     boolean isCurrentEpoch(int inEpoch) {
         return epoch == inEpoch;
     }
 
-    /// Reads everything once nothing of an earlier leader can follow; never in an epoch that is
-    /// over.
+    /// Reads the whole log once the inherited tail is committed. Never completes in an outdated
+    /// epoch.
     void read(SimCoordinatorNode node, int inEpoch, Consumer<List<Entry>> sink) {
         Runnable read =
                 () ->
@@ -93,7 +94,7 @@ final class SimOffsetsLog {
         }
     }
 
-    /// Appends a batch. In an epoch that is over nobody ever answers.
+    /// Appends a batch. Never completes in an outdated epoch.
     void append(SimCoordinatorNode node, int inEpoch, List<Entry> batch, Runnable onCommitted) {
         if (epoch != inEpoch) {
             simulation.counters().appendsByDeposedCoordinator++;
@@ -106,7 +107,8 @@ final class SimOffsetsLog {
                 "committed",
                 () -> {
                     if (epoch == inEpoch) {
-                        // The only batch: a coordinator appends one after the other.
+                        // This is the only uncommitted batch, because a coordinator appends one at
+                        // a time.
                         commit(entries.size());
                         engine.scheduleOn(node, engine.nextInt(3), "acknowledged", onCommitted);
                     }
@@ -121,8 +123,8 @@ final class SimOffsetsLog {
         }
     }
 
-    /// Keeps the last record of each key below the committed end. Those that take something away go
-    /// when they are looked at again.
+    /// Compacts the committed prefix to the last record of each key. A tombstone is removed by its
+    /// second compaction.
     void compact() {
         Map<GroupRecord.Key, Integer> last = new HashMap<>();
         for (int i = 0; i < committed; i++) {

@@ -14,7 +14,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 
-/// Who makes the topic and changes its configuration: asks any controller, until one has done it.
+/// A simulated administrator that creates the test topic, changes its configuration and requests
+/// leader elections through the active controller.
 final class SimOperator {
 
     private static final int RETRY_MS = 200;
@@ -22,7 +23,7 @@ final class SimOperator {
     private final ClusterSimulation simulation;
     private final SimulationEngine engine;
 
-    /// Asked for, and not answered for certain.
+    /// The requested `min.insync.replicas` values whose outcome is not yet known.
     private final List<Integer> pendingMinInsync = new ArrayList<>();
 
     SimOperator(ClusterSimulation simulation) {
@@ -60,14 +61,14 @@ final class SimOperator {
                 this::traceOutcome);
     }
 
-    /// Changes the level, and now and then at once back again.
+    /// Toggles the topic's durability, and half of the time toggles it back shortly afterwards.
     void changeDurability() {
         var isFsync = simulation.checker().isFsyncConfigured();
         set("durability", isFsync ? "replicated" : "fsync", this::traceOutcome);
         if (engine.nextInt(2) == 0) {
             engine.schedule(
                     5 + engine.nextInt(150),
-                    "level back",
+                    "revert durability",
                     () -> {
                         if (simulation.net().isFaulty()) {
                             set("durability", isFsync ? "fsync" : "replicated", this::traceOutcome);
@@ -76,8 +77,8 @@ final class SimOperator {
         }
     }
 
-    /// Asks for another minimum; for a lower one only while every copy is sound, as the members
-    /// that the lower minimum gives up may hold the only good one.
+    /// Requests a random `min.insync.replicas`. It is lowered only while all replicas are intact,
+    /// because the members that a lower minimum drops may hold the only intact data.
     void changeMinInsync() {
         Integer minInsync = 1 + engine.nextInt(3);
         if (minInsync < simulation.checker().minInsync()
@@ -96,12 +97,13 @@ final class SimOperator {
                 });
     }
 
-    /// The lowest minimum that the topic may still be given.
+    /// Returns the lowest requested minimum that may still take effect.
     OptionalInt lowestPendingMinInsync() {
         return pendingMinInsync.stream().mapToInt(Integer::intValue).min();
     }
 
-    /// The topic is left as it can be healed with any two replicas; asked for until it is so.
+    /// Restores the plan's `min.insync.replicas`, so that any two replicas suffice for recovery.
+    /// Retries until the change is committed.
     void restoreMinInsync() {
         var minInsync = Integer.toString(simulation.plan().minInsync());
         var now =
@@ -140,7 +142,7 @@ final class SimOperator {
                 this::traceOutcome);
     }
 
-    /// Asks whoever is the active controller, if there is one.
+    /// Submits a command to the active controller, or drops it if there is none.
     void submit(ControllerCommand command, Consumer<CommandOutcome> caller) {
         for (var node : simulation.nodes()) {
             var voter = node.voter();
@@ -157,6 +159,6 @@ final class SimOperator {
     }
 
     private void traceOutcome(CommandOutcome outcome) {
-        engine.trace("operator hears " + outcome);
+        engine.trace("operator receives " + outcome);
     }
 }

@@ -9,15 +9,15 @@ import dev.weir.replica.core.ProduceOutcome;
 import java.nio.ByteBuffer;
 import java.util.OptionalInt;
 
-/// A produce stream of a client to one life of a node, with the part of the service that a node has
-/// between the stream and the partition: ordered both ways while it lasts. Requests that are on
-/// their way when it breaks may still be carried out.
+/// A simulated produce stream from a client to one broker process, including the broker's request
+/// handling between the stream and the partition. It preserves order in both directions. Requests
+/// that are in flight when it breaks may still be executed.
 final class SimProduceStream {
 
     private static final long CREDIT_BYTES = 64 << 10;
     private static final long DEADLINE_MS = 4_000;
     private static final RuntimeException RETRY = new IllegalStateException("retry");
-    private static final RuntimeException REJECTED = new IllegalStateException("refused");
+    private static final RuntimeException REJECTED = new IllegalStateException("rejected");
 
     private final ClusterSimulation simulation;
     private final SimulationEngine engine;
@@ -61,12 +61,12 @@ final class SimProduceStream {
         return simulation.net().isOpen(SimNetwork.CLIENTS, node.id());
     }
 
-    /// Given up by the client.
+    /// Closes the stream from the client's side.
     void close() {
         isClosed = true;
     }
 
-    /// The connection breaks, and the client hears of it.
+    /// Breaks the connection and notifies the client after `delayMs`.
     void breakAfter(long delayMs, String reason) {
         engine.schedule(
                 delayMs,
@@ -81,7 +81,7 @@ final class SimProduceStream {
 
     void send(long requestId, int partition, byte[] bytes, int requestBytes) {
         if (!isConnected()) {
-            breakAfter(200 + engine.nextInt(800), "no answer");
+            breakAfter(200 + engine.nextInt(800), "timed out");
             return;
         }
         if (node.runId() != nodeRunId) {
@@ -129,12 +129,12 @@ final class SimProduceStream {
             return;
         }
         if (!isConnected()) {
-            breakAfter(200 + engine.nextInt(800), "no answer");
+            breakAfter(200 + engine.nextInt(800), "timed out");
             return;
         }
         engine.schedule(
                 simulation.net().orderedMs(node.id(), SimNetwork.CLIENTS, SimNetwork.LANE_CLIENT),
-                "produce answer",
+                "produce response",
                 () -> {
                     if (!isClosed) {
                         arrival.run();
@@ -148,7 +148,7 @@ final class SimProduceStream {
                 isMaybeStored, isWrongNode, delayMs, RETRY);
     }
 
-    /// What the wire between them makes of it.
+    /// Maps a partition's outcome to the result that the client would decode from the response.
     private dev.weir.client.core.ProduceAttemptResult map(int partition, ProduceOutcome outcome) {
         return switch (outcome) {
             case ProduceOutcome.Accepted(var receipt) -> {
@@ -187,7 +187,7 @@ final class SimProduceStream {
                     ProduceOutcome.RecordTooLarge _,
                     ProduceOutcome.DecompressedTooLarge _,
                     ProduceOutcome.InvalidTimestamp _ -> {
-                simulation.checker().fail("A1", "a sound batch was refused: " + outcome);
+                simulation.checker().fail("A1", "a valid batch was rejected: " + outcome);
                 yield new dev.weir.client.core.ProduceAttemptResult.Rejected(REJECTED);
             }
         };

@@ -19,8 +19,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// A producer: the real core and accumulators, between a sender of numbered records and streams
-/// over the simulated network.
+/// A simulated producer that sends numbered records through the real [ProducerCore] and
+/// accumulators, over the simulated network.
 final class SimProducer {
 
     private static final long REQUEST_TIMEOUT_NS = 2_500_000_000L;
@@ -64,7 +64,7 @@ final class SimProducer {
         engine.schedule(TICK_MS, "producer tick", this::tick);
     }
 
-    /// Records whose sender has not been told yet.
+    /// Returns the number of records that have been neither acknowledged nor failed.
     int pendingRecords() {
         return pendingRecords;
     }
@@ -95,7 +95,7 @@ final class SimProducer {
         var record = simulation.checker().newRecord();
         simulation.counters().clientOperations++;
         pendingRecords++;
-        // Some span several sectors of a disk, so that a power loss can take a part of one.
+        // Some records span several disk sectors, so that a power loss can tear them.
         int size = 8 + engine.nextInt(engine.nextInt(3) == 0 ? 1_500 : 300);
         var value = ByteBuffer.allocate(size).putLong(record).array();
         var accumulator = accumulators.get(partition);
@@ -159,9 +159,13 @@ final class SimProducer {
                 case ProducerEffect.InitProducerId<Integer>(var last) -> requestProducerId(last);
                 case ProducerEffect.FindLeaders<Integer> _ -> findLeaders();
                 case ProducerEffect.Displaced<Integer> displaced ->
-                        throw new IllegalStateException("no partition is gone: " + displaced);
+                        throw new IllegalStateException(
+                                "unexpected displaced batch, although no partition is ever deleted:"
+                                        + " "
+                                        + displaced);
                 case ProducerEffect.ProbeNode<Integer> _ -> {
-                    // Whether a host can be reached is the shell's to find out.
+                    // Reachability probes are not simulated; the real client's I/O layer performs
+                    // them.
                 }
                 case ProducerEffect.Delivered<Integer>(var partition, var batch, var ack) -> {
                     pendingRecords -= batch.recordCount();
@@ -202,7 +206,7 @@ final class SimProducer {
         core.onSent(streamId, partition, bytes.length, requestBytes);
     }
 
-    // ------------------------------------------------------------------ what streams report
+    // ------------------------------------------------------------------ stream callbacks
 
     void onStreamOpened(long streamId, long creditBytes) {
         applyEffects(core.onStreamOpened(streamId, creditBytes, nowNs()));
@@ -225,9 +229,9 @@ final class SimProducer {
         return List.copyOf(streams.values());
     }
 
-    // ------------------------------------------------------------------ unary questions
+    // ------------------------------------------------------------------ unary requests
 
-    /// Any node answers, or nobody: then a timeout does.
+    /// Requests a producer ID or an epoch bump from a random node, with a timeout.
     private void requestProducerId(@Nullable ProducerIdAndEpoch last) {
         isRequestingProducerId = true;
         var node = simulation.node(1 + engine.nextInt(simulation.plan().nodes()));
@@ -310,7 +314,8 @@ final class SimProducer {
                 });
     }
 
-    /// One that is older than what was heard already says nothing.
+    /// Passes the described leaders to the core, except those with an epoch older than one already
+    /// seen.
     private void onTopicDescribed(List<ClusterSimulation.Leader> described) {
         var leaders = new LinkedHashMap<TopicPartition, String>();
         for (int partition = 0; partition < described.size(); partition++) {
@@ -325,7 +330,7 @@ final class SimProducer {
         applyEffects(core.onLeaders(ClusterSimulation.TOPIC, leaders, hasAllLeaders, nowNs()));
     }
 
-    /// A node that refused named an epoch.
+    /// Records the leader epoch in a rejection.
     void onRejected(int partition, int epoch) {
         epochs[partition] = Math.max(epochs[partition], epoch);
     }

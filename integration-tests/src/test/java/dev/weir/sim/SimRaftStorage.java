@@ -14,7 +14,7 @@ final class SimRaftStorage {
 
     /// One entry of the log.
     ///
-    /// @param id unique in the run
+    /// @param id an identifier that is unique within the run
     record Entry(long term, int id) {}
 
     final List<Entry> log = new ArrayList<>();

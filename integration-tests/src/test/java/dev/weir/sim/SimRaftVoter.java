@@ -19,8 +19,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 
-/// One process of a voter: a model of Raft with pre-votes, whose messages pass the real
-/// [VoterAdmission] and [LogDivergenceChecker] at the same points as in the product.
+/// One process of a metadata quorum voter in [VoterSimulation]. It models Raft with pre-votes, and
+/// passes its messages through the real [VoterAdmission] and [LogDivergenceChecker] at the same
+/// points as the production code.
 final class SimRaftVoter {
 
     private static final int TICK_MS = 100;
@@ -115,7 +116,7 @@ final class SimRaftVoter {
         disk.state = admission.state();
     }
 
-    /// The entries that this voter asks about, and its term after it has read them.
+    /// The entries that this voter sends for comparison, and its term after it has read them.
     private record Probe(
             int fromIndex, int commitIndex, List<SimRaftStorage.Entry> entries, long term) {}
 

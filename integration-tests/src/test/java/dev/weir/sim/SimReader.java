@@ -15,14 +15,14 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.SplittableRandom;
 
-/// A reader of one partition: fetches from whom it believes to lead, or from any replica that takes
-/// it as a follower, names the highest leader epoch that it has seen, and asks for the latest
-/// offset in between.
+/// A simulated consumer of one partition that checks everything it reads. It fetches from the
+/// presumed leader or, in some seeds, from followers, sends the highest leader epoch that it has
+/// seen, and also queries the latest offset.
 final class SimReader {
 
     private static final int TIMEOUT_MS = 1_500;
 
-    /// So long a node goes on to look for another copy of what is damaged.
+    /// The time for which a node tries to read a corrupt range from another replica.
     private static final int REPAIR_TIMEOUT_MS = 2_000;
 
     private final ClusterSimulation simulation;
@@ -37,7 +37,8 @@ final class SimReader {
     private int presumedLeader = 1;
     private long requestId;
 
-    /// What was deleted when the question was asked: nothing below may come.
+    /// The offset below which records had been deleted when the request was sent. The response must
+    /// not include them.
     private long deletedEnd;
 
     SimReader(ClusterSimulation simulation, int partition, int paceMs) {
@@ -46,7 +47,7 @@ final class SimReader {
         this.partition = partition;
         this.paceMs = paceMs;
         this.random = engine.independentRandom(100 + partition);
-        // In some seeds; the others go on as they did before.
+        // Enabled in some seeds. The independent draw leaves the other seeds unchanged.
         this.readsFromFollowers = engine.independentRandom(4).nextInt(2) == 0;
         seekToBeginning();
     }
@@ -64,7 +65,7 @@ final class SimReader {
         return partition;
     }
 
-    /// Next offset to be read.
+    /// Returns the next offset to read.
     long position() {
         return cursor.position().orElse(0);
     }
@@ -80,7 +81,7 @@ final class SimReader {
         }
         var isLatest = engine.nextInt(3) == 0;
         var fromFollower = !isLatest && readsFromFollowers && random.nextInt(3) == 0;
-        // A follower may not have heard of it yet.
+        // A follower may not have applied the deletion yet.
         deletedEnd = fromFollower ? 0 : simulation.checker().deletedEnd(partition, epochSeen);
         var node =
                 simulation.node(
@@ -108,7 +109,7 @@ final class SimReader {
     }
 
     private void tryOtherNode(SimNode node, long id) {
-        simulation.sendResponse(node, "not here", () -> next(id, true));
+        simulation.sendResponse(node, "wrong node", () -> next(id, true));
     }
 
     private void next(long id, boolean isWrongNode) {
@@ -154,7 +155,7 @@ final class SimReader {
         }
     }
 
-    /// Whoever knows a newer leader epoch is sent away.
+    /// Checks that a request with a newer leader epoch than the replica's is rejected.
     private void checkFutureEpochIsRejected(SimNode node, LocalPartition local) {
         var future = OptionalInt.of(local.status().leaderEpoch() + 1);
         local.listOffsets(
@@ -165,7 +166,12 @@ final class SimReader {
                     if (outcome instanceof ListOffsetsOutcome.Found) {
                         simulation
                                 .checker()
-                                .fail("E", "node " + node.id() + " answers as a newer leader");
+                                .fail(
+                                        "E",
+                                        "node "
+                                                + node.id()
+                                                + " served a request with a newer leader epoch than"
+                                                + " its own");
                     }
                 });
     }
@@ -197,7 +203,7 @@ final class SimReader {
         next(id, outcome instanceof ListOffsetsOutcome.Rejected);
     }
 
-    /// On the node: the bytes are copied and given back, then sent.
+    /// Runs on the node: copies and releases the fetched bytes, then sends the response.
     private void onFetchOutcome(SimNode node, FetchOutcome outcome, long id) {
         switch (outcome) {
             case FetchOutcome.Data(var slice, var highWatermark, _, var epoch) -> {
@@ -219,7 +225,13 @@ final class SimReader {
                                 }
                             });
             case FetchOutcome.Failed _ ->
-                    simulation.checker().fail("I", "node " + node.id() + " has a defect");
+                    simulation
+                            .checker()
+                            .fail(
+                                    "I",
+                                    "a fetch from node "
+                                            + node.id()
+                                            + " failed with an internal error");
             case FetchOutcome.Rejected _,
                     FetchOutcome.Closed _,
                     FetchOutcome.LogDirOffline _,
@@ -230,20 +242,41 @@ final class SimReader {
         }
     }
 
-    /// A reader hears of damage only where nobody else can help for a while.
+    /// Checks that corruption reaches the reader only if no other replica is in sync or the repair
+    /// timeout has passed.
     private void onCorruption(
             SimNode node, LocalPartition local, FetchOutcome.Corrupt corrupt, long sentMs) {
         var isAlone = local.status().isr().equals(List.of(node.id()));
         if (!isAlone && engine.nowMs() - sentMs < REPAIR_TIMEOUT_MS) {
-            simulation.checker().fail("M", "node " + node.id() + " answers " + corrupt);
+            simulation
+                    .checker()
+                    .fail(
+                            "M",
+                            "node "
+                                    + node.id()
+                                    + " returned "
+                                    + corrupt
+                                    + " before the repair timeout");
         }
     }
 
     private void checkNotDeleted(long offset, SimNode node) {
         if (offset < deletedEnd && !hadStaleDisk(node)) {
             var message =
-                    "node " + node.id() + " shows offset " + offset + " of partition " + partition;
-            simulation.checker().fail("J", message + ", deleted to " + deletedEnd);
+                    "node "
+                            + node.id()
+                            + " exposes offset "
+                            + offset
+                            + " of partition "
+                            + partition;
+            simulation
+                    .checker()
+                    .fail(
+                            "J",
+                            message
+                                    + ", although the records below "
+                                    + deletedEnd
+                                    + " were deleted");
         }
     }
 
@@ -251,12 +284,20 @@ final class SimReader {
         return simulation.checker().hadStaleDisk(partition, node);
     }
 
-    /// What it wanted was removed: it goes on where the log begins.
+    /// Checks that the position is below the log start offset, and resumes from that offset.
     private void onOutOfRange(SimNode node, FetchOutcome.OffsetOutOfRange range) {
         if (range.logStartOffset() <= position() && !hadStaleDisk(node)) {
-            simulation.checker().fail("D", "node " + node.id() + " answers " + range);
+            simulation
+                    .checker()
+                    .fail(
+                            "D",
+                            "node "
+                                    + node.id()
+                                    + " returned "
+                                    + range
+                                    + " for an offset that was not deleted");
         }
-        // Who led before has not heard that it is gone.
+        // Adopt the epoch, because an earlier leader may not have applied the deletion.
         epochSeen = Math.max(epochSeen, range.leaderEpoch());
         cursor = new FetchPosition();
         cursor.onResponse(0, -1, OptionalLong.of(range.logStartOffset()));
@@ -273,8 +314,7 @@ final class SimReader {
         epochSeen = Math.max(epochSeen, epoch);
         cursor.onResponse(highWatermark, epoch, OptionalLong.empty());
         if (simulation.corruptionInjector().isEnabled()) {
-            ShadowReplicaLog.requireValid(
-                    ByteBuffer.wrap(bytes), "a reader hears of node", node.id());
+            ShadowReplicaLog.requireValid(ByteBuffer.wrap(bytes), "a fetch from node", node.id());
         }
         for (var batch : RecordBatches.in(ByteBuffer.wrap(bytes))) {
             simulation.checker().onRead(partition, node, batch);

@@ -15,8 +15,9 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/// Has records deleted, in a third of the seeds, in the steps of `DeleteRecords`: a leader says
-/// what is committed, a controller writes down what goes, and a leader shows no more of it.
+/// Deletes records at random in a third of the seeds, following the steps of `DeleteRecords`: it
+/// gets the high watermark from a leader, has the controller commit the new log start offset, and
+/// waits until a leader has applied it.
 final class SimRecordDeleter {
 
     private static final int POLL_MS = 100;

@@ -13,10 +13,12 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/// Reads of other nodes' replicas, over the simulated network, for what is damaged on this one.
+/// Reads batches from other nodes' replicas over the simulated network, to replace corrupt local
+/// data.
 ///
-/// Whoever mends waits for a copy, and nothing here can wait: it is told that there is none, and
-/// looks again when the copy has come.
+/// The real repair blocks until the data arrives, but a simulation cannot block. During a repair,
+/// the first read therefore fails at once and the response is cached. The repair is retried when it
+/// arrives.
 final class SimRepairFetcher {
 
     private static final int DEADLINE_MS = 2_000;
@@ -40,12 +42,12 @@ final class SimRepairFetcher {
         this.life = node.runId();
     }
 
-    /// @param listener that a copy has come, or cannot be had
+    /// Sets the listener that runs when a read for a repair has succeeded or failed.
     void onResponse(Runnable listener) {
         onResponse = listener;
     }
 
-    /// Runs something that wants to wait for copies.
+    /// Runs a repair task, whose reads must complete immediately.
     void runRepair(Runnable task) {
         var nowMs = simulation.engine().nowMs();
         responses.values().removeIf(response -> nowMs - response.atMs() > CACHE_TTL_MS);
@@ -78,21 +80,23 @@ final class SimRepairFetcher {
                         onResponse.run();
                     });
         }
-        return CompletableFuture.failedFuture(new IllegalStateException("not yet"));
+        return CompletableFuture.failedFuture(
+                new IllegalStateException("the response has not arrived yet"));
     }
 
     private CompletableFuture<ByteBuffer> fetch(Request request) {
         var response = new CompletableFuture<ByteBuffer>();
         var from = simulation.node(request.fromNode());
-        var packet = SimNetwork.Packet.of(from, "read copy", () -> serve(from, request, response));
+        var packet =
+                SimNetwork.Packet.of(from, "repair fetch", () -> serve(from, request, response));
         simulation.net().send(node.id(), from.id(), SimNetwork.LANE_CONTROL, packet);
         simulation
                 .engine()
                 .scheduleOn(
                         node,
                         DEADLINE_MS,
-                        "copy deadline",
-                        () -> fail(response, "no answer in time"));
+                        "repair fetch timeout",
+                        () -> fail(response, "timed out"));
         return response;
     }
 
@@ -124,14 +128,14 @@ final class SimRepairFetcher {
             arrival =
                     bytes.hasRemaining()
                             ? () -> response.complete(bytes.asReadOnlyBuffer())
-                            : () -> fail(response, "nothing committed there");
+                            : () -> fail(response, "no committed records at that offset");
         } else {
             arrival = () -> fail(response, outcome.toString());
         }
         var packet =
                 SimNetwork.Packet.of(
                         node,
-                        "copy",
+                        "repair response",
                         () -> {
                             if (node.runId() == life) {
                                 arrival.run();

@@ -10,10 +10,10 @@ import dev.weir.replica.core.ReplicationLane;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 
-/// The links between replicas, over the simulated network.
+/// Carries one node's replication messages over the simulated network.
 final class SimReplicaLinks implements ReplicaLinks {
 
-    /// Bytes of a push on the network; who takes them gives them back once.
+    /// The payload of a push. Checks that the receiver releases it at most once.
     private static final class Bytes implements PushedBatches {
         private final byte[] bytes;
         private final ClusterInvariantChecker checker;
@@ -37,7 +37,7 @@ final class SimReplicaLinks implements ReplicaLinks {
         @Override
         public void release() {
             if (isReleased) {
-                checker.fail("W", "the bytes of a push were given back twice");
+                checker.fail("W", "the buffer of a push was released twice");
             }
             isReleased = true;
         }
@@ -53,7 +53,6 @@ final class SimReplicaLinks implements ReplicaLinks {
         this.repairFetcher = new SimRepairFetcher(simulation, node);
     }
 
-    /// What this node reads of others' replicas.
     SimRepairFetcher repairFetcher() {
         return repairFetcher;
     }
@@ -105,7 +104,7 @@ final class SimReplicaLinks implements ReplicaLinks {
                     case ReplicaMessage.Diverged _ -> "diverged";
                     case ReplicaMessage.Reset _ -> "reset";
                     case ReplicaMessage.Push _ -> "push";
-                    case ReplicaMessage.Rejected _ -> "refused";
+                    case ReplicaMessage.Rejected _ -> "rejected";
                 };
         if (simulation.engine().isTracing()) {
             simulation
@@ -148,14 +147,14 @@ final class SimReplicaLinks implements ReplicaLinks {
         }
     }
 
-    /// A connection that lost something is broken, which may be noticed late.
+    /// Breaks the connection that lost a message. The two ends may notice much later.
     private void onMessageLost(SimNode target, ReplicationLane lane) {
         var engine = simulation.engine();
         var delayMs = engine.nextInt(2) == 0 ? engine.nextInt(60) : 300 + engine.nextInt(2_000);
         breakLink(simulation, node, target, lane, delayMs);
     }
 
-    /// Both ends hear, sooner or later, that a connection broke.
+    /// Notifies both ends of a broken connection after at least `delayMs`.
     static void breakLink(
             ClusterSimulation simulation, SimNode a, SimNode b, ReplicationLane lane, int delayMs) {
         notify(simulation, a, b.id(), lane, delayMs);

@@ -11,8 +11,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/// Looks at what lies still on a node, and mends what is damaged there, by the partitions' own
-/// means: what the scrubber's threads do, as events.
+/// Stands in for the scrubber's threads on a simulated node: periodically scrubs segments and
+/// repairs corruption through the real partition code, as simulation events.
 final class SimScrubber {
 
     private static final int SCAN_INTERVAL_MS = 1_000;
@@ -28,7 +28,9 @@ final class SimScrubber {
     private final Map<TopicIdPartition, Long> notBeforeMs = new HashMap<>();
     private boolean isDue;
 
-    /// @param partitions that are open, always as they are now
+    /// Starts scrubbing.
+    ///
+    /// @param partitions a live view of the open partitions
     SimScrubber(
             ClusterSimulation simulation,
             SimNode node,
@@ -49,7 +51,7 @@ final class SimScrubber {
         engine.scheduleOn(node, engine.nextInt(SCAN_INTERVAL_MS), "scrub", this::scrub);
     }
 
-    /// Somebody met damage.
+    /// Schedules a repair because corruption was detected.
     void wake() {
         wake(REPAIR_DELAY_MS);
     }
@@ -57,7 +59,7 @@ final class SimScrubber {
     private void wake(int delayMs) {
         if (!isDue) {
             isDue = true;
-            engine.scheduleOn(node, delayMs, "mending", this::repair);
+            engine.scheduleOn(node, delayMs, "repair", this::repair);
         }
     }
 
@@ -80,8 +82,9 @@ final class SimScrubber {
         }
     }
 
-    /// Of each partition one segment, and what is changed: during the faults late, so that others
-    /// meet it first.
+    /// Scrubs one random segment of each partition, and the segments with injected corruption.
+    /// During the faults the latter are usually skipped, so that readers and followers find the
+    /// corruption first.
     private void scrub() {
         engine.scheduleOn(
                 node,
@@ -128,7 +131,7 @@ final class SimScrubber {
                         }
                     } catch (LogException.LogClosedException
                             | LogException.MissingFileException _) {
-                        // It went away meanwhile.
+                        // The log was closed or the segment deleted in the meantime.
                     } catch (LogException e) {
                         onLogFailure.accept(e);
                     }

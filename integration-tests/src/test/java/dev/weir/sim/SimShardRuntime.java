@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 
-/// The real [GroupCoordinatorShard] of one leader epoch. Does around it what `ShardRuntime` and
-/// `GroupLog` do.
+/// Runs the real [GroupCoordinatorShard] for one leader epoch, standing in for `ShardRuntime` and
+/// `GroupLog`.
 final class SimShardRuntime {
 
     private enum Stage {
@@ -91,7 +91,7 @@ final class SimShardRuntime {
         applyOutput(groups.onLoaded(image, time()));
     }
 
-    /// As a coordinator hears it.
+    /// Passes an event to the shard and registers the listener for its responses.
     void submit(String group, long number, GroupEvent event, GroupListener listener) {
         if (event instanceof GroupEvent.Disconnected) {
             listeners.remove(number);
@@ -118,7 +118,7 @@ final class SimShardRuntime {
         return stage == Stage.COORDINATING ? groups.deadlineMs() : Long.MAX_VALUE;
     }
 
-    /// Somebody else coordinates from now on.
+    /// Stops coordinating and notifies all listeners.
     void end() {
         stage = Stage.ENDED;
         var orphans = List.copyOf(listeners.values());
@@ -169,7 +169,7 @@ final class SimShardRuntime {
             removalChecker.onCommitted(records, engine.nowMs());
             var output = groups.onCommitted(time());
             if (output.records().isEmpty() && simulation.log().isCurrentEpoch(epoch)) {
-                simulation.checker().compare(groups.groups(), "with nothing under way");
+                simulation.checker().compare(groups.groups(), "with no append in flight");
             }
             applyOutput(output);
         } else {

@@ -6,8 +6,8 @@ import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What landed in a run, in the `long` fields of a subclass: a checker that nothing happens to
-/// proves nothing.
+/// The base class for counting the faults and events that occur in a simulation, in the `long`
+/// fields of a subclass. The counts guard against runs that pass only because nothing happened.
 abstract class SimulationCounters {
 
     private static final ClassValue<List<Field>> FIELDS =
@@ -24,7 +24,7 @@ abstract class SimulationCounters {
                 }
             };
 
-    /// @param other of the same type
+    /// Adds the counts of `other`, which must be of the same class.
     final void add(SimulationCounters other) {
         try {
             for (var field : FIELDS.get(getClass())) {
@@ -35,7 +35,8 @@ abstract class SimulationCounters {
         }
     }
 
-    /// The kinds of event of which too few landed in 100 seeds; empty if the seeds were worth it.
+    /// Returns the names of the required events that never occurred. [SeedRunner] checks this for
+    /// every 100 seeds.
     abstract List<String> missingEvents();
 
     static void requireNonZero(List<String> missing, String eventName, long count) {

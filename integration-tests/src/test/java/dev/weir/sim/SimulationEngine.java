@@ -7,29 +7,32 @@ import java.util.ArrayDeque;
 import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 
-/// Virtual time: one queue of events by (time, due time, sequence), one source of randomness.
+/// The event loop of a deterministic simulation: a virtual clock, one event queue and one seeded
+/// source of randomness. Not thread-safe.
 ///
-/// An event may belong to one life of a process: it is dropped when that life is over, and put off
-/// while the process is stopped. What was put off keeps its order: a mailbox stays one.
+/// Events are ordered by (run time, original due time, sequence number). An event may belong to one
+/// run of a [Process]. It is then dropped if that run has ended, and deferred while the process is
+/// paused. Deferred events keep their order, so mailboxes stay FIFO.
 final class SimulationEngine {
 
     private static final int TRACE_LINES = Integer.getInteger("sim.trace", 400);
 
-    /// A process to which events belong.
+    /// A simulated process, which can own events.
     interface Process {
 
-        /// Number of the current life; 0 while it is down.
+        /// Returns the number of the current run, which changes at each restart, or 0 while the
+        /// process is down.
         long runId();
 
-        /// Virtual time in milliseconds until which it is stopped.
+        /// Returns the virtual time in milliseconds until which the process is paused.
         long pausedUntilMs();
 
-        /// Runs a task of it: what the task throws is the process's affair.
+        /// Runs one of the process's events. The process decides how to handle exceptions.
         void run(Runnable task);
     }
 
     private static final class Event implements Comparable<Event> {
-        /// When it runs: when it was due, or when its process goes on.
+        /// The time at which the event runs: its due time, or the end of its process's pause.
         long atMs;
 
         long dueMs;
@@ -66,7 +69,8 @@ final class SimulationEngine {
         this.seed = seed;
     }
 
-    /// Randomness of its own: what it decides leaves every other draw as it is.
+    /// Returns a separate random stream for this seed and `salt`. Drawing from it does not affect
+    /// any other draw.
     SplittableRandom independentRandom(long salt) {
         return new SplittableRandom(seed * 0x9E3779B97F4A7C15L + salt);
     }
@@ -79,12 +83,12 @@ final class SimulationEngine {
         return events;
     }
 
-    /// Of everything that happened so far, in order.
+    /// Returns a hash of all events so far, in order.
     long hash() {
         return hash;
     }
 
-    /// Adds to the hash what an event led to.
+    /// Mixes the result of an event into the hash.
     void mix(long value) {
         hash = hash * 31 + value;
     }
@@ -106,7 +110,7 @@ final class SimulationEngine {
         return trace;
     }
 
-    /// A number from 0 to `bound`, exclusive; 0 for a bound that leaves none.
+    /// Returns a random number from 0 to `bound` (exclusive), or 0 if `bound` is at most 1.
     int nextInt(int bound) {
         return bound <= 1 ? 0 : random.nextInt(bound);
     }
@@ -119,17 +123,18 @@ final class SimulationEngine {
         return values[random.nextInt(values.length)];
     }
 
-    /// Something that happens whoever is up.
+    /// Schedules an event that belongs to no process.
     void schedule(long delayMs, String label, Runnable task) {
         add(delayMs, null, 0, label, task);
     }
 
-    /// Something that the current life of a process does later.
+    /// Schedules an event for the current run of a process.
     void scheduleOn(Process process, long delayMs, String label, Runnable task) {
         add(delayMs, process, process.runId(), label, task);
     }
 
-    /// Something that reaches whatever life the process then has, if it has one.
+    /// Schedules an event for whichever run of a process is current when it is due. It is dropped
+    /// if the process is then down.
     void deliverTo(Process process, long delayMs, String label, Runnable task) {
         add(delayMs, process, -1, label, task);
     }
@@ -147,7 +152,7 @@ final class SimulationEngine {
         queue.add(event);
     }
 
-    /// What was put off for a process is due now: it goes on.
+    /// Makes the deferred events of a process due now, after its pause was ended early.
     void resume(Process process) {
         var deferred =
                 queue.stream().filter(e -> e.process == process && e.atMs > e.dueMs).toList();
@@ -158,7 +163,8 @@ final class SimulationEngine {
 
     /// Runs the next event.
     ///
-    /// @return `false` if there is none up to `endMs`
+    /// @return `false` if no event is due by `endMs` (inclusive), in which case the clock moves to
+    ///   `endMs`
     boolean step(long endMs) {
         while (true) {
             var event = queue.peek();

@@ -5,14 +5,14 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.List;
 
-/// What one run of one seed came to.
+/// The result of simulating one seed.
 ///
-/// @param violation `null` if every invariant held
-/// @param endMs virtual time of the end
-/// @param hash of all that happened, in order
-/// @param counters what landed
-/// @param plan what the seed is, for people
-/// @param trace what happened last, if it was traced
+/// @param violation the first violation, or `null` if every invariant held
+/// @param endMs the virtual time at which the run ended
+/// @param hash a hash of all events in order, for checking determinism
+/// @param counters the faults and events that occurred
+/// @param plan a readable description of the seed's parameters
+/// @param trace the last lines of the trace, or empty if tracing was off
 record SimulationResult(
         long seed,
         @Nullable InvariantViolation violation,

@@ -3,23 +3,23 @@ package dev.weir.sim;
 
 import java.util.Locale;
 
-/// What seeds are run of.
+/// The simulations that the deterministic simulator can run.
 enum SimulationScenario {
-    /// The whole cluster without groups: [ClusterSimulation].
+    /// A whole cluster without consumer groups: [ClusterSimulation].
     CLUSTER,
-    /// Consumer groups alone: [GroupSimulation].
+    /// Consumer groups with coordinator-side assignment: [GroupSimulation].
     GROUPS,
-    /// Groups whose members share partitions by themselves: [ClassicGroupSimulation].
+    /// Consumer groups that use the classic protocol: [ClassicGroupSimulation].
     CLASSIC,
-    /// Producers behind a node that forwards: [ForwardingSimulation].
+    /// Forwarding of produce requests: [ForwardingSimulation].
     FORWARDING,
-    /// Questions and streams that look for a leader: [LeaderSearchSimulation].
+    /// Routing of requests and streams to a partition's leader: [LeaderSearchSimulation].
     SEARCHES,
 
     /// Voters whose disks are restored and cloned: [VoterSimulation].
     VOTERS;
 
-    /// Runs a seed to its end, or to the first violation.
+    /// Runs a seed to its end or to the first invariant violation.
     SimulationResult run(long seed, boolean isTracing) {
         return switch (this) {
             case CLUSTER -> ClusterSimulation.run(seed, isTracing);
@@ -31,7 +31,7 @@ enum SimulationScenario {
         };
     }
 
-    /// An empty one.
+    /// Returns zeroed counters for this scenario.
     SimulationCounters newCounters() {
         return switch (this) {
             case CLUSTER -> new ClusterCounters();
@@ -43,7 +43,7 @@ enum SimulationScenario {
         };
     }
 
-    /// How to see a seed again.
+    /// Returns the shell command that reproduces a seed.
     String command(long seed) {
         return switch (this) {
             case CLUSTER -> "./weir-sim " + seed;
@@ -52,7 +52,7 @@ enum SimulationScenario {
         };
     }
 
-    /// What stands for it on the command line.
+    /// Returns the scenario's name on the command line.
     String argument() {
         return name().toLowerCase(Locale.ROOT);
     }

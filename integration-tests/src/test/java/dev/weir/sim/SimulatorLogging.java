@@ -6,7 +6,8 @@ import ch.qos.logback.classic.Logger;
 
 import org.slf4j.LoggerFactory;
 
-/// Simulated faults are no news: what the real parts log of them would be all that one sees.
+/// Turns off Weir's logging during simulations, where warnings about injected faults would flood
+/// the output. Set `-Dsim.log=true` to keep it on.
 final class SimulatorLogging {
 
     private SimulatorLogging() {}

@@ -4,8 +4,9 @@ package dev.weir.sim;
 import java.util.Arrays;
 import java.util.function.Consumer;
 
-/// Runs seeds from a command line: one with its trace, `SEED`, or many, `FROM COUNT [THREADS]`; of
-/// another [SimulationScenario] after its name, as in `groups SEED`.
+/// The simulator's command line. `SEED` runs one seed and prints its trace, and `FROM COUNT
+/// [THREADS]` runs a range. An optional first argument selects the [SimulationScenario], as in
+/// `groups SEED`.
 public final class SimulatorMain {
 
     private SimulatorMain() {}
@@ -14,7 +15,7 @@ public final class SimulatorMain {
         System.exit(run(args) ? 0 : 1);
     }
 
-    /// @return whether every invariant held
+    /// Runs the command and returns whether every invariant held and every required event occurred.
     static boolean run(String[] args) {
         Consumer<String> out = System.out::println;
         for (var scenario : SimulationScenario.values()) {

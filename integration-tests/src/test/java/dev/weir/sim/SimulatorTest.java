@@ -14,8 +14,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.util.ArrayList;
 import java.util.concurrent.TimeUnit;
 
-/// Seeds of each [SimulationScenario]. One seed again: `./weir-sim [groups|forwarding] SEED`; more
-/// of them: `-Dsim.seeds=20000`, others: `-Dsim.from=100000`.
+/// Runs a range of seeds of each [SimulationScenario] and checks that no invariant is violated.
+///
+/// Reproduce one seed with `./weir-sim [SCENARIO] SEED`. Run more seeds with `-Dsim.seeds=20000`,
+/// or different ones with `-Dsim.from=100000`.
 class SimulatorTest {
 
     private static final int THREADS = Runtime.getRuntime().availableProcessors();
@@ -56,8 +58,9 @@ class SimulatorTest {
         assertInvariantsHold(SimulationScenario.VOTERS, 100);
     }
 
-    /// In 2034 a discarded voter had recovered in a later term than the kept history has. In the
-    /// others a stale voter of five relied on a restored voter that had not yet been found stale.
+    /// In seed 2034, a voter whose history was discarded had recovered in a later term than the
+    /// kept history reaches. In the other seeds, a stale voter in a quorum of five relied on a
+    /// restored voter that had not yet been found stale.
     @ParameterizedTest
     @ValueSource(longs = {2034, 13018, 13246})
     void voterSeedsThatFoundBugsHold(long seed) {

@@ -8,7 +8,8 @@ import org.junit.jupiter.api.Timeout;
 
 import java.util.concurrent.TimeUnit;
 
-/// What `./weir-sim` runs; no part of the build. `-Dsim.run="SEED"` or `-Dsim.run="FROM COUNT"`.
+/// The JUnit entry point through which `./weir-sim` runs [SimulatorMain]. The build does not run
+/// it. It takes its arguments from `-Dsim.run="SEED"` or `-Dsim.run="FROM COUNT"`.
 class SimulatorTool {
 
     @Test

@@ -7,20 +7,20 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.SplittableRandom;
 
-/// Disks that are put back as they were earlier, while their node is down; never so that no good
-/// copy is left.
+/// Restores a stopped node's disk from an older copy, as a restore from a backup would, but always
+/// leaves an intact replica.
 ///
-/// Among the other faults these are disks of an earlier process of the node: the cluster knows them
-/// for what they are. A disk that was copied while the present process ran cannot be told from the
-/// right one. With such a one all nodes start anew when all is well again: it may lead for a
-/// moment, but what the others know to be committed stays.
+/// During the random faults it uses copies from an earlier process of the node, which the cluster
+/// can detect. A copy taken while the current process ran is undetectable, so it is tested in a
+/// final phase in which all nodes restart: the stale node may lead briefly, but the records that
+/// the other replicas know to be committed must survive.
 ///
-/// What it draws is drawn aside, so that the seeds before it stay as they were.
+/// It uses an independent random stream, so other seeds are unaffected.
 final class StaleDiskInjector {
 
     private static final int BACKUP_INTERVAL_MS = 200;
 
-    /// Until every node has written down how far it knows records to be committed.
+    /// Long enough for every node to checkpoint its high watermarks.
     private static final long QUIET_MS = 4_000;
 
     private static final long END_MS = ClusterSimulationPlan.END_MS + QUIET_MS + 20_000;
@@ -49,7 +49,7 @@ final class StaleDiskInjector {
             engine.schedule(5_000 + random.nextInt(5_000), "old disk", this::restoreOldDisk);
         }
         if (isAtEnd) {
-            engine.schedule(5_000, "copy", this::takeBackup);
+            engine.schedule(5_000, "backup", this::takeBackup);
         }
     }
 
@@ -67,12 +67,12 @@ final class StaleDiskInjector {
         }
     }
 
-    /// Of each process the first copy is kept.
+    /// Copies the disk, keeping the first copy taken during the current process.
     private void takeBackup() {
         if (!simulation.net().isFaulty()) {
             return;
         }
-        engine.schedule(BACKUP_INTERVAL_MS, "copy", this::takeBackup);
+        engine.schedule(BACKUP_INTERVAL_MS, "backup", this::takeBackup);
         if (backedUpNode.isUp()
                 && !backedUpNode.isDiskFailing()
                 && backedUpNode.runId() != backupRunId) {
@@ -81,7 +81,7 @@ final class StaleDiskInjector {
         }
     }
 
-    /// Runs the cluster on, if it is this seed's turn, and judges it.
+    /// Runs the final phase and checks its result, if the seed has it.
     void finish() {
         var disk = backup;
         if (disk == null || backedUpNode.runId() != backupRunId) {

@@ -3,7 +3,8 @@ package dev.weir.sim;
 
 import java.util.List;
 
-/// The rules by which voters check each other (ADR 0024), each taken out.
+/// Injected bugs in the checks that metadata quorum voters make on each other (ADR 0024), which
+/// [VoterSimulation] must detect.
 final class VoterMutations {
 
     private static final String CORE =
@@ -12,7 +13,7 @@ final class VoterMutations {
     static final List<Mutation> QUICK =
             List.of(
                     inAdmission(
-                            "a start that the disk does not know is ignored",
+                            "a recorded start that is missing from the voter's disk is ignored",
                             "LOST VOTE FALSE STUCK",
                             "isStale = true;",
                             ""),
@@ -53,7 +54,7 @@ final class VoterMutations {
                             "return !isDiverged(leader) && floor()",
                             "return floor()"));
 
-    /// Seen only after dozens of seeds.
+    /// Mutations that need dozens of seeds. They run only with `-Dsim.mutations=all`.
     static final List<Mutation> RARE =
             List.of(
                     inAdmission(

@@ -14,17 +14,19 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/// One seed of three or five voters whose disks are restored from backups and cloned, among
-/// crashes, pauses and network partitions (ADR 0024).
+/// Simulates a metadata quorum of three or five voters whose disks are restored from backups and
+/// cloned, amid crashes, pauses and network partitions (ADR 0024).
 ///
-/// In most seeds a disk is restored only if every other voter knows a later start, and nothing may
-/// be lost. In the others any backup is restored at any time. The history may then fork, but no
-/// voter may lose or mix what it has, and the fork must be reported. The invariants are:
+/// In most seeds a disk is restored only if every other voter has recorded a later start of that
+/// voter, and nothing may be lost. In the others any backup is restored at any time. The history
+/// may then fork, but no voter may lose or mix its entries, and the fork must be reported. The
+/// invariants are:
 /// - `LOST`: every leader has every committed entry, and no index is committed twice.
-/// - `VOTE`: a term has one leader, and each of three voters votes for one candidate in it.
+/// - `VOTE`: a term has one leader, and in a quorum of three each voter votes for one candidate per
+///   term.
 /// - `CLONE`: a copy at another address is never elected.
 /// - `FALSE`: no voter is found stale or diverged without a cause.
-/// - `MIXED`: a follower's committed entries stay, and its log is a copy of its leader's.
+/// - `MIXED`: a follower keeps its committed entries, and its log is a copy of its leader's.
 /// - `SILENT`: voters whose committed entries differ both report it.
 /// - `STUCK`: once the faults end and an operator has chosen a history, all voters agree and none
 ///   is stale.
@@ -69,7 +71,7 @@ final class VoterSimulation {
     private boolean isWriting = true;
     private int lastEntryId;
 
-    /// Runs a seed to its end, or to the first violation.
+    /// Runs a seed to its end or to the first invariant violation.
     static SimulationResult run(long seed, boolean isTracing) {
         return new VoterSimulation(seed, isTracing).run(seed);
     }
@@ -117,7 +119,7 @@ final class VoterSimulation {
     private void runFor(long ms) {
         long endMs = engine.nowMs() + ms;
         while (engine.step(endMs)) {
-            // Every event is checked where it happens.
+            // The events check the invariants themselves.
         }
     }
 
@@ -175,8 +177,8 @@ final class VoterSimulation {
         clone = new SimRaftVoter(this, host.name, host.disk.copy());
     }
 
-    /// One voter is absent while the others go on. Then a voter loses what it did in that time, and
-    /// only the absent one is there to form a majority with it.
+    /// Pauses `absent` while the others make progress, and then rolls back the disk of `host`.
+    /// Often only these two can then form a majority.
     private void rollBackWhileAbsent(Host host, Host absent) {
         var backup = host.disk.copy();
         if (!mayFork) {
@@ -278,7 +280,8 @@ final class VoterSimulation {
         }
     }
 
-    /// Followers of different leaders have no reason to call each other. Their leaders do.
+    /// Returns whether one of the two is a leader. Followers of different leaders never contact
+    /// each other.
     private boolean isInContact(Host host, Host other) {
         return process(host.name).isLeader() || process(other.name).isLeader();
     }
@@ -313,7 +316,7 @@ final class VoterSimulation {
         return hosts.size() / 2 + 1;
     }
 
-    /// Returns how long a leader stays one without responses from a majority.
+    /// Returns how long a leader keeps leading without responses from a majority.
     int leaderTimeoutMs() {
         return leaderTimeoutMs;
     }
@@ -414,7 +417,7 @@ final class VoterSimulation {
                     .forEach(other -> partitionLink(other, candidate.name, 2_000));
         }
         var earlier = votes.put(voter.name + " " + voter.disk.term, candidate.name);
-        // Of five voters, the candidate may be the one that a stale voter did not hear.
+        // With five voters, the candidate may be the one that a stale voter did not reach.
         if (hosts.size() == 3 && earlier != null && !earlier.equals(candidate.name)) {
             throw new InvariantViolation(
                     "VOTE", voter.name + " voted twice in term " + voter.disk.term);

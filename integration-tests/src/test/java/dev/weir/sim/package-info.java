@@ -1,16 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
-/// A whole cluster in one thread: the real partition replicas on the real log engine over a
-/// simulated disk, the real controller over a model of the metadata log, the real broker lifecycle
-/// and the real producer core, under one queue of events, virtual time and seeded faults.
+/// The deterministic simulator, which runs production code in one thread with virtual time and
+/// seeded faults, and checks invariants after every event.
 ///
-/// What is decided over such a cluster has models of its own: consumer groups
-/// ([dev.weir.sim.GroupSimulation]), what a node forwards for its producers
-/// ([dev.weir.sim.ForwardingSimulation]), and how it finds a leader
-/// ([dev.weir.sim.LeaderSearchSimulation]).
+/// [dev.weir.sim.ClusterSimulation] runs a whole cluster: the real partition replicas and log
+/// engine on a simulated disk, the real controller on a model of the metadata log, the real broker
+/// lifecycle and the real producer core. It owns all state of a run, and
+/// [dev.weir.sim.ClusterInvariantChecker] checks it.
 ///
-/// [dev.weir.sim.ClusterSimulation] is one run of one seed and owns all of its state; same seed,
-/// same run. [dev.weir.sim.ClusterInvariantChecker] judges after every event. Nothing here may read
-/// a clock, start a thread inside a run, or draw a random number that does not come from the seed.
+/// Separate simulations cover consumer groups ([dev.weir.sim.GroupSimulation],
+/// [dev.weir.sim.ClassicGroupSimulation]), produce forwarding
+/// ([dev.weir.sim.ForwardingSimulation]), leader discovery ([dev.weir.sim.LeaderSearchSimulation])
+/// and restored voters ([dev.weir.sim.VoterSimulation]). All run on
+/// [dev.weir.sim.SimulationEngine]. [dev.weir.sim.MutationTest] verifies that they detect injected
+/// bugs.
+///
+/// The same seed must always produce the same run. Code in a run must not read a real clock, start
+/// a thread, or use randomness that does not come from the seed.
 @NullMarked
 package dev.weir.sim;
 
