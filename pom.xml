@@ -33,7 +33,8 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>25</maven.compiler.release>
 
-    <!-- Newer than 1.83.1 has no protoc-gen-grpc-java binary in Maven Central; older lacks a stream-limit fix. -->
+    <!-- Versions after 1.83.1 have no protoc-gen-grpc-java binary in Maven Central. Earlier ones lack a stream-limit
+         fix. -->
     <grpc.version>1.83.1</grpc.version>
     <protobuf.version>4.36.2</protobuf.version>
     <!-- 4.2.19 and later have no epoll binary for linux-x86_64 in Maven Central. -->
@@ -55,11 +56,12 @@
     <weir.errorprone>-XepDisableWarningsInGeneratedCode -XepOpt:NullAway:OnlyNullMarked=true -Xep:NullAway:ERROR -Xep:DoNotCallSuggester:OFF -Xep:MissingSummary:OFF</weir.errorprone>
     <!-- -Dweir.werror=-XDnone lists every warning instead of stopping at the first. -->
     <weir.werror>-Werror</weir.werror>
-    <!-- Of tests. They are over before optimised code pays off: without its compiler they take a third of the CPU. -->
+    <!-- JVM options for tests. Tests are too short for the optimizing JIT to pay off; without it, they use a third of
+         the CPU time. -->
     <weir.jvm>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading -XX:TieredStopAtLevel=1 -XX:+UseSerialGC</weir.jvm>
-    <!-- ./mvnw says it. -->
+    <!-- Set by ./mvnw. -->
     <weir.commit>unknown</weir.commit>
-    <!-- So that -am with -Dtest builds the modules below, which have no such test. -->
+    <!-- Allows -am with -Dtest, although the upstream modules have no matching test. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
     <!-- JUnit tags. Tests tagged "long" run only in the profile "long". -->
     <weir.test.groups/>
@@ -183,7 +185,8 @@
         <version>${ratis.version}</version>
       </dependency>
       <dependency>
-        <!-- gRPC's; protobuf-java-util asks for an older one. Fields of JSON values that people search for. -->
+        <!-- The version that gRPC uses; protobuf-java-util requests an older one. Record search uses it to read JSON
+             fields. -->
         <groupId>com.google.code.gson</groupId>
         <artifactId>gson</artifactId>
         <version>2.14.0</version>
@@ -194,7 +197,7 @@
         <version>33.6.0-jre</version>
       </dependency>
       <dependency>
-        <!-- Patterns that members of groups send: linear time, whatever they are. -->
+        <!-- Matches the subscription patterns of group members in linear time, for any pattern. -->
         <groupId>com.google.re2j</groupId>
         <artifactId>re2j</artifactId>
         <version>1.8</version>
@@ -325,7 +328,7 @@
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <!-- The newest line that runs on Maven 3.8; later ones ask for 3.9. -->
+          <!-- The newest release line that runs on Maven 3.8. Later ones require 3.9. -->
           <version>3.10.3</version>
           <configuration>
             <protocVersion>${protobuf.version}</protocVersion>
@@ -356,7 +359,7 @@
               <arg>--should-stop=ifError=FLOW</arg>
               <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
               <arg>-Xplugin:ErrorProne ${weir.errorprone}</arg>
-              <!-- A short-lived compiler is done sooner without the optimising JIT. -->
+              <!-- A short-lived compiler process finishes sooner without the optimizing JIT. -->
               <arg>-J-XX:TieredStopAtLevel=1</arg>
               <arg>-J-XX:+UseSerialGC</arg>
               <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
@@ -446,7 +449,7 @@
                 <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
               </manifest>
               <manifestEntries>
-                <!-- A node tells its version, and has it from there. -->
+                <!-- A node reads its version from these entries. -->
                 <Implementation-Version>${project.version}+${weir.commit}</Implementation-Version>
                 <Weir-Commit>${weir.commit}</Weir-Commit>
               </manifestEntries>
@@ -479,9 +482,9 @@
             </execution>
           </executions>
           <configuration>
-            <!-- Public for other packages, not for programs. -->
+            <!-- These packages are internal, although their classes are public. -->
             <excludePackageNames>dev.weir.client.core,dev.weir.client.net</excludePackageNames>
-            <!-- That everything is commented is checked by people; that references lead somewhere, here. -->
+            <!-- Doclint checks references. Missing comments are left to code review. -->
             <doclint>all,-missing</doclint>
             <notimestamp>true</notimestamp>
           </configuration>
@@ -554,7 +557,7 @@
             </configuration>
           </execution>
           <execution>
-            <!-- At verify, because the rules need the modules' jars. -->
+            <!-- Runs in the verify phase, because the rules need the modules' jars. -->
             <id>dependencies</id>
             <phase>verify</phase>
             <goals>
@@ -563,7 +566,8 @@
             <configuration>
               <rules>
                 <dependencyConvergence>
-                  <!-- What ships is held to one version of everything; kafka's test oracle brings its own. -->
+                  <!-- Shipped dependencies must converge on one version. Kafka, which is used as a test oracle, has its
+                       own versions. -->
                   <excludedScopes>
                     <excludedScope>test</excludedScope>
                   </excludedScopes>
@@ -699,8 +703,8 @@
       </build>
     </profile>
     <profile>
-      <!-- ./mvnw -Prelease -DskipTests -pl client -am package   makes target/*-sources.jar and target/*-javadoc.jar of
-           what other programs depend on. -->
+      <!-- ./mvnw -Prelease -DskipTests -pl client -am package builds the sources and Javadoc jars of the modules that
+           applications depend on. -->
       <id>release</id>
       <build>
         <plugins>
@@ -724,7 +728,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Installs what the examples in other languages need, as root, or says what is missing. -->
+      <!-- Installs the dependencies of the non-Java examples if run as root, and otherwise reports what is missing. -->
       <id>examples</id>
       <build>
         <plugins>

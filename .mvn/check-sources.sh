@@ -1,5 +1,6 @@
 #!/bin/sh
-# check-sources.sh FORMATTER_JAR [fix]   google-java-format, file size, licence line. Without `fix` it only checks.
+# check-sources.sh FORMATTER_JAR [fix]   checks the format, length and license header of all Java files.
+# With `fix`, it formats them in place.
 set -eu
 cd "$(dirname "$0")/.."
 formatter=$1
@@ -17,7 +18,7 @@ if [ "$mode" = fix ]; then
     gjf --replace
 elif ! gjf --dry-run --set-exit-if-changed; then
     echo "error: the files above are not formatted" >&2
-    echo "cure:  ./mvnw -q -N -Pformat validate" >&2
+    echo "hint:  ./mvnw -q -N -Pformat validate" >&2
     failed=1
 fi
 while read -r file; do

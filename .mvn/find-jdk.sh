@@ -1,5 +1,5 @@
-# Sourced by ./mvnw. Exports JAVA_HOME of a JDK 25, or ends the caller with the cure.
-# Reads each candidate's `release` file, so that looking costs no JVM start.
+# Sourced by ./mvnw and other scripts. Exports the JAVA_HOME of a JDK 25, or exits with installation instructions. Reads
+# the `release` file of each candidate, which avoids starting a JVM.
 
 weir_is_jdk25() {
     [ -n "$1" ] && [ -x "$1/bin/javac" ] && [ -r "$1/release" ] &&
@@ -25,7 +25,7 @@ weir_find_jdk25() {
 if JAVA_HOME=$(weir_find_jdk25); then
     export JAVA_HOME
 else
-    echo "error: no JDK 25 found (looked at JAVA_HOME, JDK25_HOME, PATH, /usr/lib/jvm, /opt, ~/.sdkman, ~/.jdks)" >&2
-    echo "cure:  install one, for example 'apt install temurin-25-jdk', or set JDK25_HOME=/path/to/jdk-25" >&2
+    echo "error: no JDK 25 found (searched JAVA_HOME, JDK25_HOME, PATH, /usr/lib/jvm, /opt, ~/.sdkman, ~/.jdks)" >&2
+    echo "hint:  install one, for example 'apt install temurin-25-jdk', or set JDK25_HOME=/path/to/jdk-25" >&2
     exit 1
 fi

@@ -1,12 +1,12 @@
 #!/bin/sh
-# partitions.sh [PARTITIONS]   what 10,000 partitions with a record each cost one node that may open 4,096 files:
-# time, memory, and how long it is away when it is started anew. Prints a line a figure; takes a minute.
-# './mvnw package' first. WEIR_JVM_OPTS holds for the node.
+# partitions.sh [PARTITIONS]   measures the cost of many partitions (default 10,000) with one record each, on a node
+# that is limited to 4,096 open files: time, memory and downtime during a restart. Prints one line per measurement and
+# takes a minute. Run './mvnw package' first. WEIR_JVM_OPTS applies to the node.
 set -eu
 cd "$(dirname "$0")/.."
 . .mvn/find-jdk.sh
 ulimit -n 4096
-# Without a library to log with: it would log everything.
+# Logback is left off the class path, because without a configuration it would log everything.
 exec "$JAVA_HOME/bin/java" --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow \
     -Dslf4j.internal.verbosity=ERROR \
     -cp "$(ls broker-node/target/weir.jar broker-node/target/lib/*.jar | grep -v logback | paste -sd:)" \

@@ -10,7 +10,7 @@
 
   <artifactId>benchmarks</artifactId>
 
-  <description>Micro benchmarks of the hot path.</description>
+  <description>Microbenchmarks of the hot path.</description>
 
   <dependencies>
     <dependency>
@@ -29,7 +29,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
-          <!-- JMH generates code that no lint was written for. -->
+          <!-- The code that JMH generates does not pass the lint checks. -->
           <compilerArgs combine.self="override"/>
           <annotationProcessorPaths combine.self="override">
             <path>

@@ -1,7 +1,7 @@
 #!/bin/sh
-# program.sh   what the one-file program of this build costs: its size, its starts, and a cluster of three
-# nodes that has nothing to do. Prints a line a figure; takes three minutes. './mvnw package' first.
-# WEIR_JVM_OPTS holds for all that it starts.
+# program.sh   measures the binary of this build: its size, its start-up times, and the resource use of an idle
+# three-node cluster. Prints one line per measurement and takes three minutes. Run './mvnw package' first. WEIR_JVM_OPTS
+# applies to every process that it starts.
 set -eu
 LC_ALL=C
 export LC_ALL
@@ -16,17 +16,17 @@ export WEIR_CACHE_DIR="$run/cache"
 
 now_ms() { echo $(($(date +%s%N) / 1000000)); }
 
-# ms COMMAND...   how long it takes
+# ms COMMAND...   prints the command's duration in milliseconds
 ms() {
     began=$(now_ms)
     "$@" >/dev/null
     echo $(($(now_ms) - began))
 }
 
-# median_ms COMMAND...   of nine
+# median_ms COMMAND...   prints the median duration of nine runs
 median_ms() { for _ in 1 2 3 4 5 6 7 8 9; do ms "$@"; done | sort -n | sed -n 5p; }
 
-# cpu PID   user and system time so far, in hundredths of a second
+# cpu PID   prints the user and system CPU time so far, in hundredths of a second
 cpu() { sed 's/.*) //' "/proc/$1/stat" | awk '{ print $12 + $13 }'; }
 
 echo "file: $(wc -c <"$weir") bytes"
@@ -46,7 +46,7 @@ before=$(for pid in $nodes; do cpu "$pid"; done | paste -sd+)
 sleep 60
 after=$(for pid in $nodes; do cpu "$pid"; done | paste -sd+)
 echo "three idle nodes, 60 to 120 s after their start: $(awk "BEGIN { print (($after) - ($before)) / 60 }") % of a core"
-# Now that the nodes no longer warm up: they would share the processors with the command.
+# Measured after the nodes have warmed up, so that they do not compete with the command for CPU.
 echo "topic list: $(median_ms "$weir" topic list --bootstrap 127.0.0.1:29400) ms, median of 9"
 for pid in $nodes; do
     echo "idle node: $(awk '/^RssAnon/ { printf "RssAnon %d MB", $2 / 1024 } /^RssFile/ { printf ", RssFile %d MB", $2 / 1024 }' "/proc/$pid/status")"
@@ -55,8 +55,8 @@ kill "$dev"
 wait "$dev" || :
 dev=
 
-# From the exec of 'weir server' to the first acknowledgement of a client that was there before.
-# Without a library to log with: it would log everything.
+# Measures the time from the exec of 'weir server' to the first acknowledgement for an already running client. Logback
+# is left off the class path, because without a configuration it would log everything.
 "$JAVA_HOME/bin/java" --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow \
     -Dslf4j.internal.verbosity=ERROR \
     -cp "$(ls broker-node/target/weir.jar broker-node/target/lib/*.jar | grep -v logback | paste -sd:)" \

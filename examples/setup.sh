@@ -1,6 +1,6 @@
 #!/bin/sh
-# Gets what the Python and the Node example need into directories beside them, and generates Python's stubs. Needs no
-# root where PyPI can be reached; elsewhere Debian's packages do.
+# Installs the dependencies of the Python and Node.js examples into their directories, and generates the Python stubs.
+# If PyPI is unreachable, it falls back to Debian's packages, which requires root.
 set -eu
 cd "$(dirname "$0")"
 python=python/.venv/bin/python3
@@ -9,11 +9,11 @@ sources="$(ls $protos/weir/v1/*.proto $protos/google/rpc/*.proto)"
 
 fail() {
     echo "error: $1" >&2
-    echo "cure:  $2" >&2
+    echo "hint:  $2" >&2
     exit 1
 }
 
-# need PACKAGE COMMAND..   the command succeeds where the package is.
+# need PACKAGE COMMAND..   adds PACKAGE to $missing if COMMAND fails.
 need() {
     package=$1
     shift
@@ -30,13 +30,13 @@ install_missing() {
 }
 
 python_from_pypi() {
-    echo "Python: grpcio-tools from PyPI into examples/python/.venv"
+    echo "Python: installing grpcio-tools from PyPI into examples/python/.venv"
     rm -rf python/.venv
     python3 -m venv python/.venv && $python -m pip install -q --retries 1 --timeout 20 grpcio-tools
 }
 
 python_from_debian() {
-    echo "Python: Debian's grpcio, because PyPI gave none"
+    echo "Python: using Debian's grpcio, because the installation from PyPI failed"
     missing=
     need python3-grpcio /usr/bin/python3 -c 'import grpc'
     need protobuf-compiler command -v protoc
@@ -47,7 +47,7 @@ python_from_debian() {
 }
 
 if ! $python -c 'import grpc' 2>/dev/null; then
-    command -v python3 >/dev/null || fail "there is no python3" "install Python 3.9 or newer"
+    command -v python3 >/dev/null || fail "python3 was not found" "install Python 3.9 or newer"
     python_from_pypi 2>/dev/null || python_from_debian
 fi
 if $python -c 'import grpc_tools' 2>/dev/null; then
@@ -57,6 +57,6 @@ else
         --plugin=protoc-gen-grpc_python="$(command -v grpc_python_plugin)" $sources
 fi
 
-command -v npm >/dev/null || fail "there is no npm" "install Node.js 20 or newer"
+command -v npm >/dev/null || fail "npm was not found" "install Node.js 20 or newer"
 cd node
 npm ls >/dev/null 2>&1 || npm ci --no-audit --no-fund

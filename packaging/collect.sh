@@ -1,6 +1,6 @@
 #!/bin/sh
-# collect.sh VERSION   puts what one would download into packaging/target/dist: the program, the Java client with the
-# libraries of ours that it needs, the .proto files, and the checksums of all. The same build gives the same bytes.
+# collect.sh VERSION   collects the release artifacts in packaging/target/dist: the binary, the Java client with the
+# Weir libraries that it needs, the .proto files, and their checksums. The output is reproducible.
 set -eu
 LC_ALL=C
 export LC_ALL
@@ -10,11 +10,11 @@ dist=target/dist
 rm -rf "$dist"
 mkdir -p "$dist"
 
-# Linked where that can be done: it is 100 MB.
+# Use a hard link if possible, because the binary is 100 MB.
 ln ../broker-node/target/weir "$dist/weir" 2>/dev/null || cp ../broker-node/target/weir "$dist/weir"
 cp weir.service "$dist"
 for module in api-proto record-format client; do
-    # With sources and documentation, if the build made them.
+    # Include the sources and Javadoc jars if they were built.
     for jar in "../$module/target/$module-$version".jar "../$module/target/$module-$version"-sources.jar \
         "../$module/target/$module-$version"-javadoc.jar; do
         if [ -e "$jar" ]; then cp "$jar" "$dist"; fi

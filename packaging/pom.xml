@@ -11,10 +11,10 @@
   <artifactId>packaging</artifactId>
   <packaging>pom</packaging>
 
-  <description>Everything that one would download, in target/dist.</description>
+  <description>Collects the release artifacts in target/dist.</description>
 
   <dependencies>
-    <!-- Only so that they are built before. -->
+    <!-- These dependencies only ensure that the modules are built first. -->
     <dependency>
       <groupId>dev.weir</groupId>
       <artifactId>broker-node</artifactId>

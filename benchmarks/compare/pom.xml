@@ -2,13 +2,13 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
 
-  <!-- No module of the build and no child of its pom: managed versions would change the Kafka that is compared with.
-       ./run builds it. -->
+  <!-- This project is not a module of the main build and does not inherit its pom, because managed versions would
+       change Kafka's dependencies. ./run builds it. -->
   <groupId>dev.weir</groupId>
   <artifactId>compare</artifactId>
   <version>0.1.0-SNAPSHOT</version>
 
-  <description>Runs Weir and Apache Kafka in turn on the same work.</description>
+  <description>Benchmarks Weir and Apache Kafka alternately with the same workload.</description>
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -50,7 +50,7 @@
       <version>2.25.4</version>
     </dependency>
     <dependency>
-      <!-- The version that Kafka brings. -->
+      <!-- The version that Kafka depends on. -->
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
       <version>2.21.2</version>
@@ -80,7 +80,7 @@
         <version>3.16.0</version>
         <configuration>
           <showWarnings>true</showWarnings>
-          <!-- The figures' own code is tested with the module that it is in. -->
+          <!-- Includes sources of the benchmarks module, where they are also tested. -->
           <compileSourceRoots>
             <compileSourceRoot>${project.basedir}/src/main/java</compileSourceRoot>
             <compileSourceRoot>${project.basedir}/../src/main/java</compileSourceRoot>

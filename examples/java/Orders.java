@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Orders through Weir, with gRPC and generated stubs alone. NODES are HOST:PORT[,HOST:PORT..]
+// Produces and consumes orders with only gRPC and the generated stubs. NODES is HOST:PORT[,...].
 //
-//   produce NODES TOPIC          sends standard input: an order a line, its first word the customer
-//   consume NODES TOPIC GROUP    prints orders; all who run it with one group share them
+//     produce NODES TOPIC         sends each line of stdin as an order, keyed by its first word
+//     consume NODES TOPIC GROUP   prints orders; processes in the same group share the partitions
 import static com.google.protobuf.ByteString.copyFromUtf8;
 
 import static io.grpc.Status.Code.*;
@@ -16,7 +16,7 @@ final Metadata.Key<String> REASON =
         Metadata.Key.of("weir-reason", Metadata.ASCII_STRING_MARSHALLER);
 final List<ManagedChannel> nodes = new ArrayList<>();
 
-/// Returns when the order is on the disks of all replicas in sync.
+/// Sends an order and returns once it is on the disks of all in-sync replicas.
 AppendResponse produce(String topic, String customer, String order) throws Exception {
     var request = AppendRequest.newBuilder();
     request.getTopicBuilder().setName(topic);
@@ -25,7 +25,7 @@ AppendResponse produce(String topic, String customer, String order) throws Excep
     return ProduceServiceGrpc.newBlockingV2Stub(nodes.getFirst()).append(request.build());
 }
 
-/// Gives `process` every order, at least once, a customer's in their order.
+/// Passes every order to `process` at least once, in order for each customer.
 Void consume(String topic, String group, Consumer<String> process) throws Exception {
     var request = ConsumeRequest.newBuilder();
     request.getStartBuilder().setGroup(group).getSubscriptionBuilder().addTopics(topic);
@@ -35,11 +35,11 @@ Void consume(String topic, String group, Consumer<String> process) throws Except
         var delivery = stream.read();
         delivery.getRecordsList()
                 .forEach(record -> process.accept(record.getValue().toStringUtf8()));
-        request.setProcessed(delivery.getDeliveryId()); // Commits.
+        request.setProcessed(delivery.getDeliveryId()); // The next write commits this.
     }
 }
 
-/// Any node takes any call. When one fails, the next one is asked.
+/// Runs a call, retrying on the next node after a retriable error. Any node accepts any call.
 <T> T onAnyNode(Callable<T> call) throws Exception {
     while (true) {
         try {
@@ -48,9 +48,9 @@ Void consume(String topic, String group, Consumer<String> process) throws Except
             var mayBeRepeated = Set.of(UNAVAILABLE, ABORTED, DEADLINE_EXCEEDED);
             if (!mayBeRepeated.contains(e.getStatus().getCode())) throw e;
             var reason = e.getTrailers() == null ? null : e.getTrailers().get(REASON);
-            System.err.println("once more after " + reason + " " + e.getMessage());
+            System.err.println("retrying after " + reason + " " + e.getMessage());
             Collections.rotate(nodes, -1);
-            nodes.getFirst().resetConnectBackoff(); // One that starts again is found again soon.
+            nodes.getFirst().resetConnectBackoff(); // Reconnect quickly after a restart.
             Thread.sleep(200);
         }
     }
@@ -58,7 +58,7 @@ Void consume(String topic, String group, Consumer<String> process) throws Except
 
 void main(String... args) throws Exception {
     for (var address : args[1].split(",")) {
-        // Pings notice a node that is gone without a word.
+        // Keepalive pings detect a node that fails without closing the connection.
         var node = ManagedChannelBuilder.forTarget(address).keepAliveTime(10, TimeUnit.SECONDS);
         nodes.add(node.usePlaintext().build());
     }

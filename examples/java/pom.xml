@@ -11,11 +11,11 @@
 
   <artifactId>example-java</artifactId>
 
-  <description>A program with generated stubs alone.</description>
+  <description>An example application that uses only the generated gRPC stubs.</description>
 
   <dependencies>
     <dependency>
-      <!-- The generated stubs, nothing else. -->
+      <!-- The example depends only on the generated stubs. -->
       <groupId>dev.weir</groupId>
       <artifactId>api-proto</artifactId>
     </dependency>
@@ -28,7 +28,7 @@
 
   <build>
     <finalName>orders</finalName>
-    <!-- One file beside this one, as in the other languages. -->
+    <!-- The source is a single file in this directory, as in the other examples. -->
     <sourceDirectory>${project.basedir}</sourceDirectory>
     <plugins>
       <plugin>
@@ -38,7 +38,7 @@
           <includes>
             <include>*.java</include>
           </includes>
-          <!-- A page to paste from: the compiler's own lint, not our house's. -->
+          <!-- Example code uses only the compiler's lint, not the project's stricter checks. -->
           <compilerArgs combine.self="override">
             <arg>${weir.lint}</arg>
             <arg>-Werror</arg>

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Orders through Weir, with grpcio and generated stubs alone. NODES are HOST:PORT[,HOST:PORT..]
+"""Produces and consumes orders with only grpcio and generated stubs. NODES is HOST:PORT[,HOST:PORT..]
 
-produce NODES TOPIC          sends standard input: an order a line, its first word the customer
-consume NODES TOPIC GROUP    prints orders; all who run it with one group share them
+produce NODES TOPIC          sends each line of stdin as an order, keyed by its first word (the customer)
+consume NODES TOPIC GROUP    prints orders; consumers in the same group share the partitions
 """
 import queue, sys, time
 import grpc
@@ -10,7 +10,7 @@ from weir.v1 import common_pb2, group_pb2, group_pb2_grpc, produce_pb2, produce_
 
 
 def produce(node, topic, customer, order):
-    """Returns when the order is on the disks of all replicas in sync."""
+    """Returns once all in-sync replicas have the order on disk."""
     record = produce_pb2.NewRecord(key=customer.encode(), value=order.encode())
     request = produce_pb2.AppendRequest(
         topic=common_pb2.TopicRef(name=topic), records=produce_pb2.RecordSet(records=[record])
@@ -19,7 +19,7 @@ def produce(node, topic, customer, order):
 
 
 def consume(node, topic, group, process):
-    """Gives `process` every order, at least once, those of one customer in order."""
+    """Calls `process` for every order, at least once and in order for each customer."""
     subscription = group_pb2.Subscription(topics=[topic])
     start = group_pb2.ConsumeStart(group=group, subscription=subscription)
     requests = queue.SimpleQueue()
@@ -28,13 +28,13 @@ def consume(node, topic, group, process):
         for delivery in group_pb2_grpc.GroupServiceStub(node).Consume(iter(requests.get, None)):
             for record in delivery.records:
                 process(record.value.decode())
-            requests.put(group_pb2.ConsumeRequest(processed=delivery.delivery_id))  # Commits.
+            requests.put(group_pb2.ConsumeRequest(processed=delivery.delivery_id))  # Commits the offsets.
     finally:
         requests.put(None)
 
 
 def on_any_node(call, *arguments):
-    """Any node takes any call. When one fails, the next one is asked."""
+    """Retries a failed call on the next node. Any node accepts any call."""
     while True:
         try:
             return call(nodes[0], *arguments)
@@ -42,15 +42,15 @@ def on_any_node(call, *arguments):
             if error.code().name not in ("UNAVAILABLE", "ABORTED", "DEADLINE_EXCEEDED"):
                 raise
             reason = dict(error.trailing_metadata() or ()).get("weir-reason", error.code().name)
-            print("once more after", reason, error.details(), file=sys.stderr)
+            print("retrying after", reason, error.details(), file=sys.stderr)
             nodes.append(nodes.pop(0))
             time.sleep(0.2)
 
 
 options = [
-    ("grpc.keepalive_time_ms", 10_000),  # Pings notice a node that is gone without a word.
+    ("grpc.keepalive_time_ms", 10_000),  # Detects a node that fails without closing the connection.
     ("grpc.http2.max_pings_without_data", 0),
-    ("grpc.max_reconnect_backoff_ms", 1_000),  # One that starts again is found again soon.
+    ("grpc.max_reconnect_backoff_ms", 1_000),  # Reconnects quickly after a node restarts.
 ]
 nodes = [grpc.insecure_channel(address, options) for address in sys.argv[2].split(",")]
 if sys.argv[1] == "consume":

@@ -1,4 +1,4 @@
-# promtool test rules alerts-test.yml: each alert is silent before its cause, and fires after it.
+# promtool test rules alerts-test.yml: checks that each alert fires after its condition occurs, and not before.
 rule_files: [alerts.yml]
 evaluation_interval: 1m
 tests:
@@ -14,7 +14,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: weir}
             exp_annotations:
-              runbook: docs/runbook.md#weirclusterdown
+              runbook: docs/guides/runbook.md#weirclusterdown
               summary: 'No node of weir can be scraped'
   - name: WeirTargetsMissing
     interval: 1m
@@ -28,7 +28,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: weir}
             exp_annotations:
-              runbook: docs/runbook.md#weirtargetsmissing
+              runbook: docs/guides/runbook.md#weirtargetsmissing
               summary: 'Prometheus has no targets for weir'
   - name: WeirNoController
     interval: 1m
@@ -42,7 +42,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: weir}
             exp_annotations:
-              runbook: docs/runbook.md#weirnocontroller
+              runbook: docs/guides/runbook.md#weirnocontroller
               summary: 'weir has no active controller'
   - name: WeirHealthUnknown
     interval: 1m
@@ -58,7 +58,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: weir}
             exp_annotations:
-              runbook: docs/runbook.md#weirhealthunknown
+              runbook: docs/guides/runbook.md#weirhealthunknown
               summary: 'The controller of weir cannot evaluate its health'
   - name: WeirPartitionsOffline
     interval: 1m
@@ -73,8 +73,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: weir}
             exp_annotations:
-              runbook: docs/runbook.md#weirpartitionsoffline
-              summary: 'Partitions without a leader: 3. Nothing is written or read there'
+              runbook: docs/guides/runbook.md#weirpartitionsoffline
+              summary: 'Offline partitions: 3. They cannot be read or written'
   - name: WeirPartitionsUnderMinIsr
     interval: 1m
     input_series:
@@ -88,8 +88,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: weir}
             exp_annotations:
-              runbook: docs/runbook.md#weirpartitionsunderminisr
-              summary: 'Partitions that take no writes: 3. Too few replicas are in sync'
+              runbook: docs/guides/runbook.md#weirpartitionsunderminisr
+              summary: 'Partitions below min.insync.replicas: 3. They reject acks=all writes'
   - name: WeirCommittedRecordsTruncated
     interval: 1m
     input_series:
@@ -101,8 +101,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: weir, instance: node-1}
             exp_annotations:
-              runbook: docs/runbook.md#weircommittedrecordstruncated
-              summary: 'node-1 gave up records that had been acknowledged'
+              runbook: docs/guides/runbook.md#weircommittedrecordstruncated
+              summary: 'node-1 truncated committed records'
   - name: WeirDiskFailed
     interval: 1m
     input_series:
@@ -114,7 +114,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: weir, node: '2'}
             exp_annotations:
-              runbook: docs/runbook.md#weirdiskfailed
+              runbook: docs/guides/runbook.md#weirdiskfailed
               summary: 'A disk of node 2 failed'
   - name: WeirClusterUnhealthy
     interval: 1m
@@ -128,7 +128,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: weir, node: '2', code: DISK_FULL}
             exp_annotations:
-              runbook: docs/runbook.md#weirclusterunhealthy
+              runbook: docs/guides/runbook.md#weirclusterunhealthy
               summary: 'weir is unhealthy: DISK_FULL'
   - name: WeirQuorumAtRisk
     interval: 1m
@@ -144,7 +144,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: weir}
             exp_annotations:
-              runbook: docs/runbook.md#weirquorumatrisk
+              runbook: docs/guides/runbook.md#weirquorumatrisk
               summary: 'The metadata quorum of weir cannot lose another voter'
   - name: WeirNodeFenced
     interval: 1m
@@ -159,8 +159,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: weir}
             exp_annotations:
-              runbook: docs/runbook.md#weirnodefenced
-              summary: 'Nodes that are not heard: 3'
+              runbook: docs/guides/runbook.md#weirnodefenced
+              summary: 'Fenced nodes: 3'
   - name: WeirScrapeFailed
     interval: 1m
     input_series:
@@ -173,7 +173,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: weir, instance: node-1}
             exp_annotations:
-              runbook: docs/runbook.md#weirscrapefailed
+              runbook: docs/guides/runbook.md#weirscrapefailed
               summary: 'node-1 cannot be scraped'
   - name: WeirPartitionsUnderReplicated
     interval: 1m
@@ -188,8 +188,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: weir}
             exp_annotations:
-              runbook: docs/runbook.md#weirpartitionsunderreplicated
-              summary: 'Partitions with a replica out of sync for half an hour: 3'
+              runbook: docs/guides/runbook.md#weirpartitionsunderreplicated
+              summary: 'Under-replicated partitions for 30 minutes: 3'
   - name: WeirReplicaAhead
     interval: 1m
     input_series:
@@ -201,7 +201,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: weir, node: '2'}
             exp_annotations:
-              runbook: docs/runbook.md#weirreplicaahead
+              runbook: docs/guides/runbook.md#weirreplicaahead
               summary: 'Node 2 has committed records that their leaders lack'
   - name: WeirDiskNearlyFull
     interval: 1m
@@ -214,7 +214,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: weir, node: '2'}
             exp_annotations:
-              runbook: docs/runbook.md#weirdisknearlyfull
+              runbook: docs/guides/runbook.md#weirdisknearlyfull
               summary: 'A disk of node 2 is nearly full'
   - name: WeirDiskFullWithinADay
     interval: 1m
@@ -227,8 +227,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: weir, instance: node-1}
             exp_annotations:
-              runbook: docs/runbook.md#weirdiskfullwithinaday
-              summary: 'A disk of node-1 is full within a day if it goes on like that'
+              runbook: docs/guides/runbook.md#weirdiskfullwithinaday
+              summary: 'A disk of node-1 will be full within a day at the current rate'
   - name: WeirNodeStalled
     interval: 1m
     input_series:
@@ -240,8 +240,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: weir, node: '2'}
             exp_annotations:
-              runbook: docs/runbook.md#weirnodestalled
-              summary: 'Node 2 has been waiting for a disk or a thread for seconds'
+              runbook: docs/guides/runbook.md#weirnodestalled
+              summary: 'Node 2 has been stalled on disk I/O or a blocked thread for several seconds'
   - name: WeirRecordsCorrupt
     interval: 1m
     input_series:
@@ -253,7 +253,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: weir, node: '2'}
             exp_annotations:
-              runbook: docs/runbook.md#weirrecordscorrupt
+              runbook: docs/guides/runbook.md#weirrecordscorrupt
               summary: 'Node 2 has corrupt records that could not be repaired yet'
   - name: WeirGroupLagging
     interval: 1m
@@ -267,7 +267,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: weir}
             exp_annotations:
-              runbook: docs/runbook.md#weirgrouplagging
+              runbook: docs/guides/runbook.md#weirgrouplagging
               summary: 'Consumer groups that lag or have no members: 2'
   - name: WeirClockUnreliable
     interval: 1m
@@ -280,8 +280,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: weir, node: '2'}
             exp_annotations:
-              runbook: docs/runbook.md#weirclockunreliable
-              summary: 'The clock of node 2 cannot be right'
+              runbook: docs/guides/runbook.md#weirclockunreliable
+              summary: 'The clock of node 2 is unreliable'
   - name: WeirGcOverloaded
     interval: 1m
     input_series:
@@ -293,7 +293,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: weir, node: '2'}
             exp_annotations:
-              runbook: docs/runbook.md#weirgcoverloaded
+              runbook: docs/guides/runbook.md#weirgcoverloaded
               summary: 'Node 2 spends too much time in garbage collection pauses'
   - name: WeirConnectionsRejected
     interval: 1m
@@ -306,8 +306,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: weir, instance: node-1}
             exp_annotations:
-              runbook: docs/runbook.md#weirconnectionsrejected
-              summary: 'node-1 has as many connections as it may, and refuses new ones'
+              runbook: docs/guides/runbook.md#weirconnectionsrejected
+              summary: 'node-1 has reached its connection limit and rejects new connections'
   - name: WeirClusterDegraded
     interval: 1m
     input_series:
@@ -320,7 +320,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: weir, node: '2', code: NODE_UNREACHABLE}
             exp_annotations:
-              runbook: docs/runbook.md#weirclusterdegraded
+              runbook: docs/guides/runbook.md#weirclusterdegraded
               summary: 'weir is degraded: NODE_UNREACHABLE'
   - name: two healthy clusters raise nothing
     interval: 1m

@@ -1,4 +1,4 @@
-# Alerts for Weir clusters. Each has a section in docs/runbook.md: what it means, what to look at, what to do.
+# Alerts for Weir clusters. Each has a section in docs/guides/runbook.md: its meaning, diagnosis and remedy.
 #
 # Give each cluster a job of its own, with a name that starts with "weir". In prometheus.yml:
 #   rule_files: [alerts.yml]
@@ -6,7 +6,7 @@
 #     - job_name: weir
 #       static_configs: [{targets: ["node-1:9403", "node-2:9403", "node-3:9403"]}]    # each node's metrics.address
 #
-# The cluster's metrics are the result of the health evaluation on the active controller (docs/health.md); other nodes show NaN.
+# The cluster's metrics are the result of the health evaluation on the active controller (docs/guides/health.md); other nodes show NaN.
 # The first four rules fire when that result is missing. WeirClusterUnhealthy and WeirClusterDegraded cover all findings that have no
 # rule of their own.
 groups:
@@ -18,7 +18,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'No node of {{ $labels.job }} can be scraped'
-          runbook: docs/runbook.md#weirclusterdown
+          runbook: docs/guides/runbook.md#weirclusterdown
       - alert: WeirTargetsMissing
         expr: >-
           absent(up{job=~"weir.*"})
@@ -27,143 +27,143 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Prometheus has no targets for {{ or $labels.job "any job whose name starts with weir" }}'
-          runbook: docs/runbook.md#weirtargetsmissing
+          runbook: docs/guides/runbook.md#weirtargetsmissing
       - alert: WeirNoController
         expr: max by (job) (weir_controller_active) < 1
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.job }} has no active controller'
-          runbook: docs/runbook.md#weirnocontroller
+          runbook: docs/guides/runbook.md#weirnocontroller
       - alert: WeirHealthUnknown
         expr: max by (job) (weir_controller_active) == 1 unless on (job) (weir_cluster_health_status >= 0)
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: 'The controller of {{ $labels.job }} cannot evaluate its health'
-          runbook: docs/runbook.md#weirhealthunknown
+          runbook: docs/guides/runbook.md#weirhealthunknown
       - alert: WeirPartitionsOffline
         expr: max by (job) (weir_cluster_offline_partitions) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: 'Partitions without a leader: {{ $value }}. Nothing is written or read there'
-          runbook: docs/runbook.md#weirpartitionsoffline
+          summary: 'Offline partitions: {{ $value }}. They cannot be read or written'
+          runbook: docs/guides/runbook.md#weirpartitionsoffline
       - alert: WeirPartitionsUnderMinIsr
         expr: max by (job) (weir_cluster_under_min_isr_partitions) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: 'Partitions that take no writes: {{ $value }}. Too few replicas are in sync'
-          runbook: docs/runbook.md#weirpartitionsunderminisr
+          summary: 'Partitions below min.insync.replicas: {{ $value }}. They reject acks=all writes'
+          runbook: docs/guides/runbook.md#weirpartitionsunderminisr
       - alert: WeirCommittedRecordsTruncated
         expr: increase(weir_partition_committed_truncations_total[1h]) > 0
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} gave up records that had been acknowledged'
-          runbook: docs/runbook.md#weircommittedrecordstruncated
+          summary: '{{ $labels.instance }} truncated committed records'
+          runbook: docs/guides/runbook.md#weircommittedrecordstruncated
       - alert: WeirDiskFailed
         expr: max by (job, node) (weir_cluster_findings{code="DISK_FAILED"}) > 0
         labels: {severity: critical}
         annotations:
           summary: 'A disk of node {{ $labels.node }} failed'
-          runbook: docs/runbook.md#weirdiskfailed
+          runbook: docs/guides/runbook.md#weirdiskfailed
       - alert: WeirClusterUnhealthy
         expr: max by (job, code, node) (weir_cluster_findings{severity="broken", code!~"PARTITIONS_OFFLINE|PARTITIONS_UNDER_MIN_ISR|DISK_FAILED"}) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.job }} is unhealthy: {{ $labels.code }}'
-          runbook: docs/runbook.md#weirclusterunhealthy
+          runbook: docs/guides/runbook.md#weirclusterunhealthy
       - alert: WeirQuorumAtRisk
         expr: max by (job) (weir_cluster_unavailable_voters > 0 and weir_cluster_spare_voters == 0)
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: 'The metadata quorum of {{ $labels.job }} cannot lose another voter'
-          runbook: docs/runbook.md#weirquorumatrisk
+          runbook: docs/guides/runbook.md#weirquorumatrisk
       - alert: WeirNodeFenced
         expr: max by (job) (weir_cluster_fenced_nodes) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'Nodes that are not heard: {{ $value }}'
-          runbook: docs/runbook.md#weirnodefenced
+          summary: 'Fenced nodes: {{ $value }}'
+          runbook: docs/guides/runbook.md#weirnodefenced
       - alert: WeirScrapeFailed
         expr: up{job=~"weir.*"} == 0 and on (job) (up == 1)
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} cannot be scraped'
-          runbook: docs/runbook.md#weirscrapefailed
+          runbook: docs/guides/runbook.md#weirscrapefailed
       - alert: WeirPartitionsUnderReplicated
         expr: max by (job) (weir_cluster_under_replicated_partitions) > 0
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: 'Partitions with a replica out of sync for half an hour: {{ $value }}'
-          runbook: docs/runbook.md#weirpartitionsunderreplicated
+          summary: 'Under-replicated partitions for 30 minutes: {{ $value }}'
+          runbook: docs/guides/runbook.md#weirpartitionsunderreplicated
       - alert: WeirReplicaAhead
         expr: max by (job, node) (weir_cluster_findings{code="REPLICAS_AHEAD"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: 'Node {{ $labels.node }} has committed records that their leaders lack'
-          runbook: docs/runbook.md#weirreplicaahead
+          runbook: docs/guides/runbook.md#weirreplicaahead
       - alert: WeirDiskNearlyFull
         expr: max by (job, node) (weir_cluster_findings{code="DISK_NEARLY_FULL"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: 'A disk of node {{ $labels.node }} is nearly full'
-          runbook: docs/runbook.md#weirdisknearlyfull
+          runbook: docs/guides/runbook.md#weirdisknearlyfull
       - alert: WeirDiskFullWithinADay
         expr: predict_linear((weir_storage_free_bytes >= 0)[6h:1m], 24 * 3600) < 0
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: 'A disk of {{ $labels.instance }} is full within a day if it goes on like that'
-          runbook: docs/runbook.md#weirdiskfullwithinaday
+          summary: 'A disk of {{ $labels.instance }} will be full within a day at the current rate'
+          runbook: docs/guides/runbook.md#weirdiskfullwithinaday
       - alert: WeirNodeStalled
         expr: max by (job, node) (weir_cluster_findings{code="NODE_STALLED"}) > 0
         for: 30s
         labels: {severity: warning}
         annotations:
-          summary: 'Node {{ $labels.node }} has been waiting for a disk or a thread for seconds'
-          runbook: docs/runbook.md#weirnodestalled
+          summary: 'Node {{ $labels.node }} has been stalled on disk I/O or a blocked thread for several seconds'
+          runbook: docs/guides/runbook.md#weirnodestalled
       - alert: WeirRecordsCorrupt
         expr: max by (job, node) (weir_cluster_findings{code="REPLICAS_CORRUPT"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: 'Node {{ $labels.node }} has corrupt records that could not be repaired yet'
-          runbook: docs/runbook.md#weirrecordscorrupt
+          runbook: docs/guides/runbook.md#weirrecordscorrupt
       - alert: WeirGroupLagging
         expr: sum by (job) (weir_cluster_findings{code=~"GROUP_LAGGING|GROUP_WITHOUT_MEMBERS"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: 'Consumer groups that lag or have no members: {{ $value }}'
-          runbook: docs/runbook.md#weirgrouplagging
+          runbook: docs/guides/runbook.md#weirgrouplagging
       - alert: WeirClockUnreliable
         expr: max by (job, node) (weir_cluster_findings{code="CLOCK_UNRELIABLE"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'The clock of node {{ $labels.node }} cannot be right'
-          runbook: docs/runbook.md#weirclockunreliable
+          summary: 'The clock of node {{ $labels.node }} is unreliable'
+          runbook: docs/guides/runbook.md#weirclockunreliable
       - alert: WeirGcOverloaded
         expr: max by (job, node) (weir_cluster_findings{code="GC_OVERLOADED"}) > 0
         labels: {severity: warning}
         annotations:
           summary: 'Node {{ $labels.node }} spends too much time in garbage collection pauses'
-          runbook: docs/runbook.md#weirgcoverloaded
+          runbook: docs/guides/runbook.md#weirgcoverloaded
       - alert: WeirConnectionsRejected
         expr: increase(weir_connection_rejections_total[5m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} has as many connections as it may, and refuses new ones'
-          runbook: docs/runbook.md#weirconnectionsrejected
+          summary: '{{ $labels.instance }} has reached its connection limit and rejects new connections'
+          runbook: docs/guides/runbook.md#weirconnectionsrejected
       - alert: WeirClusterDegraded
         expr: >-
           max by (job, code, node) (weir_cluster_findings{severity="degraded",
@@ -172,4 +172,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.job }} is degraded: {{ $labels.code }}'
-          runbook: docs/runbook.md#weirclusterdegraded
+          runbook: docs/guides/runbook.md#weirclusterdegraded

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Of Kafka's nodes: INFO, as its own distribution has it. -->
+<!-- Logging for the Kafka brokers: INFO, as in Kafka's distribution. -->
 <Configuration status="WARN">
   <Appenders>
     <Console name="console" target="SYSTEM_OUT">

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Of the clients and of the comparison itself. -->
+<!-- Logging for the clients and the benchmark driver. -->
 <Configuration status="WARN">
   <Appenders>
     <Console name="console" target="SYSTEM_ERR">

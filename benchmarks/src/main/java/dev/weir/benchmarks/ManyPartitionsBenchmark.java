@@ -15,11 +15,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// What many partitions cost a node that may open few files: `ManyPartitionsBenchmark WEIR
-/// PARTITIONS`, a multiple of 2,000, which is as many as one request may create.
+/// Measures the time, CPU and memory that many partitions cost a single node with a low open-file
+/// limit.
 ///
-/// Creates them, sends a record to each on stable storage, stops and starts the node, kills and
-/// starts it. Prints a line a figure.
+/// It creates the partitions and durably writes one record to each. It then times a restart after a
+/// clean shutdown and another after `kill -9`, and prints one line per measurement.
+///
+/// Usage: `ManyPartitionsBenchmark WEIR PARTITIONS`. `PARTITIONS` must be a multiple of 2,000, the
+/// most that one request may create.
 public final class ManyPartitionsBenchmark {
 
     private static final int TOPIC_PARTITIONS = 2_000;
@@ -28,7 +31,9 @@ public final class ManyPartitionsBenchmark {
 
     private ManyPartitionsBenchmark() {}
 
-    /// @param args the program, and how many partitions
+    /// Runs the benchmark.
+    ///
+    /// @param args the path of the `weir` binary and the number of partitions
     public static void main(String... args) throws Exception {
         var topics = Integer.parseInt(args[1]) / TOPIC_PARTITIONS;
         try (var node = SingleNodeCluster.format(Path.of(args[0]));
@@ -79,13 +84,13 @@ public final class ManyPartitionsBenchmark {
             }
         }
         System.out.printf("created, a record in each: %.1f s%n", secondsSince(startNs));
-        System.out.printf("CPU of the node for it: %.1f s%n", cpuSeconds(server) - cpuBefore);
+        System.out.printf("node CPU time: %.1f s%n", cpuSeconds(server) - cpuBefore);
         System.out.printf(
-                "resident memory (RssAnon) for each: %.1f KiB%n",
+                "resident memory (RssAnon) per partition: %.1f KiB%n",
                 (residentKib(server) - residentBefore) / (double) (topics * TOPIC_PARTITIONS));
     }
 
-    /// Sends a record to the topic, again until one is acknowledged.
+    /// Sends a record to the topic, retrying until it is acknowledged.
     private static void sendOne(WeirClient client, Process server, String topic) throws Exception {
         var startNs = System.nanoTime();
         while (true) {

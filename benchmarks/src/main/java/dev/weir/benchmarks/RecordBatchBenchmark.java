@@ -26,8 +26,8 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
-/// What one 256 KiB batch costs the client that builds it, the node that checks it, and the reader
-/// that decodes it, in microseconds.
+/// A JMH benchmark of the time to build, validate and decode one 256 KiB record batch, in
+/// microseconds.
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
@@ -38,11 +38,11 @@ public class RecordBatchBenchmark {
 
     private static final int BATCH_BYTES = 256 * 1024;
 
-    /// Bytes of one record's value.
+    /// The size of each record value.
     @Param({"100", "1024"})
     public int valueBytes;
 
-    /// Codec of the batch.
+    /// The batch's compression codec.
     @Param({"NONE", "LZ4"})
     public Compression compression;
 
@@ -50,7 +50,8 @@ public class RecordBatchBenchmark {
     private byte[] memory = new byte[0];
     private ByteBuffer batch = ByteBuffer.allocate(0);
 
-    /// Half of each value repeats, so that codecs have something to do.
+    /// Generates the test data. The second half of each value repeats the first, so that it is
+    /// compressible.
     @Setup
     public void fill() {
         value = new byte[valueBytes];
@@ -70,13 +71,13 @@ public class RecordBatchBenchmark {
         return builder.build();
     }
 
-    /// The leader's check before the append.
+    /// Validates the batch as the leader does before appending it.
     @Benchmark
     public BatchValidationResult check() {
         return BatchValidator.checkForAppend(batch, 0, batch.limit(), BATCH_BYTES);
     }
 
-    /// Every record as a reader sees it.
+    /// Decodes every record as a consumer does.
     @Benchmark
     public void decode(Blackhole blackhole) {
         var records = RecordReader.open(RecordBatch.at(batch, 0));

@@ -15,10 +15,11 @@ import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// A cluster of one node in a directory of its own, formatted and not yet started.
+/// A formatted single-node cluster in a temporary directory, which benchmarks start as a child
+/// process.
 ///
-/// @param binary the program
-/// @param bootstrap where clients find it once it runs
+/// @param binary the path of the `weir` binary
+/// @param bootstrap the node's client address
 record SingleNodeCluster(Path binary, Path directory, String bootstrap) implements AutoCloseable {
 
     /// Formats a new directory for a node on free ports of 127.0.0.1.
@@ -50,19 +51,19 @@ record SingleNodeCluster(Path binary, Path directory, String bootstrap) implemen
         return node;
     }
 
-    /// Starts the server. Its first line on standard output says that it is ready.
+    /// Starts the server. It prints its first line on standard output when it is ready.
     Process start() throws IOException {
         return run("server", "--config", config().toString());
     }
 
-    /// What a process prints to standard output, as long as it does.
+    /// Returns the lines of a process's standard output as a lazy stream.
     static Stream<String> lines(Process process) {
         return new BufferedReader(
                         new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8))
                 .lines();
     }
 
-    /// Removes the directory; the node has ended.
+    /// Removes the directory. The node must have exited.
     @Override
     public void close() throws IOException {
         try (var files = Files.walk(directory)) {

@@ -14,13 +14,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// How long a node is away when it is started: from the exec of `weir server` on a directory that
-/// was only formatted, until a client that was there before has created a topic and has its first
-/// record acknowledged.
+/// Measures a node's startup time: from launching `weir server` on a freshly formatted directory
+/// until a waiting client has created a topic and had its first record acknowledged.
 ///
-/// `StartupTimeBenchmark WEIR RUNS`. Each run has a directory and a client of its own; the one
-/// before the first, which loads the client's classes, does not count. The last line on standard
-/// output is JSON, in milliseconds.
+/// Usage: `StartupTimeBenchmark WEIR RUNS`. Each run uses a new directory and client. An extra
+/// first run loads the client's classes and is not counted. The last line on standard output is
+/// JSON, with times in milliseconds.
 public final class StartupTimeBenchmark {
 
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(5);
@@ -28,10 +27,12 @@ public final class StartupTimeBenchmark {
 
     private StartupTimeBenchmark() {}
 
-    /// What one start took, in milliseconds.
+    /// The times of one start, in milliseconds.
     private record StartupTime(double readyMs, double ackMs) {}
 
-    /// @param args the program, and how often to start it
+    /// Runs the benchmark.
+    ///
+    /// @param args the path of the `weir` binary and the number of runs
     public static void main(String... args) throws Exception {
         var results = new ArrayList<StartupTime>();
         for (var run = 0; run <= Integer.parseInt(args[1]); run++) {

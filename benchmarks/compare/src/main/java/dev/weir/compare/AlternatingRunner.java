@@ -12,11 +12,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/// Two clusters that run at the same time and are loaded in turn, never both: in the order A B, B
-/// A, A B, so that a drift of the machine meets both alike.
+/// Benchmarks two running clusters by loading one at a time, in the order A B, B A, A B, so that
+/// drift in the machine's performance affects both equally.
 ///
-/// CPU is counted by process, so what the idle cluster uses is not in the other's figures; it does
-/// take a part of the machine, which is reported.
+/// CPU time is measured per process, so the idle cluster's usage is not included in the other's
+/// results. It still consumes machine resources and is reported separately.
 final class AlternatingRunner {
 
     static final BenchmarkMetric RECORDS_PER_SECOND =
@@ -30,7 +30,7 @@ final class AlternatingRunner {
     static final BenchmarkMetric TOTAL_CPU =
             new BenchmarkMetric("totalCpuSecondsPerGb", "CPU s/GB total", 2);
 
-    /// What a load as fast as it goes measures.
+    /// The metrics of a maximum-throughput run.
     static final List<BenchmarkMetric> THROUGHPUT_METRICS =
             List.of(RECORDS_PER_SECOND, MEGABYTES_PER_SECOND, NODES_CPU, CLIENT_CPU, TOTAL_CPU);
 
@@ -41,7 +41,7 @@ final class AlternatingRunner {
     private final SystemUnderTest other;
     private final Map<SystemUnderTest, List<Double>> idlePercents = new HashMap<>();
 
-    /// One run of one of the two.
+    /// Performs one run against one system and returns its measurements.
     interface Trial {
         Map<BenchmarkMetric, Double> run(SystemUnderTest system, int runNumber);
     }
@@ -54,12 +54,12 @@ final class AlternatingRunner {
         idlePercents.put(other, new ArrayList<>());
     }
 
-    /// Both, in the order in which they are named in a ratio.
+    /// Returns both systems: the numerator of the ratios, then the denominator.
     List<SystemUnderTest> systems() {
         return List.of(weir, other);
     }
 
-    /// Runs them in turn.
+    /// Runs `trial` on both systems the configured number of times, alternating which goes first.
     ComparisonResult alternate(List<BenchmarkMetric> metrics, Trial trial) {
         var result = new ComparisonResult(weir.name(), other.name(), metrics);
         for (var runNumber = 1; runNumber <= session.options().runs; runNumber++) {
@@ -73,10 +73,10 @@ final class AlternatingRunner {
         return result;
     }
 
-    /// Runs a client process and counts the CPU of the nodes meanwhile.
+    /// Runs a client process and measures the nodes' CPU time while it runs.
     ///
-    /// @throws ComparisonException not as many records as the load has were acknowledged or
-    ///   consumed
+    /// @throws ComparisonException if the client did not produce or consume exactly the workload's
+    ///   number of records
     Map<BenchmarkMetric, Double> measure(
             SystemUnderTest system,
             SystemUnderTest.ThroughputWorkload load,
@@ -91,7 +91,7 @@ final class AlternatingRunner {
         idlePercents.get(idle).add(idleSeconds * 100 * 1e9 / (System.nanoTime() - startNs));
         if (clientResult.records() != load.records()) {
             throw new ComparisonException(
-                    "%s: %d of %d records were acknowledged or consumed: no figure is worth much"
+                    "%s: %d of %d records were acknowledged or consumed, so the results are invalid"
                             .formatted(system.name(), clientResult.records(), load.records()));
         }
         var gigabytes = load.gigabytes();
@@ -108,33 +108,37 @@ final class AlternatingRunner {
                 (nodesSeconds + clientResult.cpuSeconds()) / gigabytes);
     }
 
-    /// @throws ComparisonException the topic does not hold exactly so many records
+    /// Checks that the topic holds exactly the workload's number of records.
+    ///
+    /// @throws ComparisonException if it does not
     static void checkStored(SystemUnderTest system, SystemUnderTest.ThroughputWorkload load) {
         var stored = system.storedRecords(load.topic());
         if (stored != load.records()) {
             throw new ComparisonException(
-                    "%s: %d records were acknowledged and %d are stored: no figure is worth much"
+                    "%s: %d records were acknowledged but %d are stored, so the results are invalid"
                             .formatted(system.name(), load.records(), stored));
         }
     }
 
-    /// A line a product: what it used while the other was loaded. Empty when that was not measured.
+    /// Returns one line per system with its CPU usage while the other was under load. Empty if that
+    /// was not measured.
     List<String> idleLines() {
         return systems().stream()
                 .filter(system -> !idlePercents.get(system).isEmpty())
                 .map(
                         system ->
-                                "idle %s meanwhile (in no figure above): %.1f %% of a core"
+                                "CPU usage of %s while idle (not included above): %.1f %% of a core"
                                         .formatted(system.name(), medianIdlePercent(system)))
                 .toList();
     }
 
-    /// The head and the tail of a scenario's JSON line.
+    /// Returns a scenario's JSON result, with its parameters and descriptions of the machine and
+    /// both systems.
     Map<String, Object> toMap(
             String scenario, Map<String, Object> parameters, ComparisonResult result) {
         var map = new LinkedHashMap<String, Object>();
         map.put("scenario", scenario);
-        map.put("asked", parameters);
+        map.put("parameters", parameters);
         map.put("machine", MachineInfo.describe(session.directory()));
         for (var system : systems()) {
             map.put(system.name(), system.describe());
@@ -142,7 +146,7 @@ final class AlternatingRunner {
                 map.put(system.name() + "IdlePercentOfCore", medianIdlePercent(system));
             }
         }
-        map.put("figures", result.toMap());
+        map.put("metrics", result.toMap());
         map.put("verified", true);
         return map;
     }

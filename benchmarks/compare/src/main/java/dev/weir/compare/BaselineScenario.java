@@ -27,20 +27,21 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 
-/// `run floor`: what one node and one client of Weir use, beside the least that moving the same
-/// bytes takes on this machine.
+/// The `run floor` benchmark, which compares the CPU usage of one Weir node and client with a
+/// baseline (the "floor"): a minimal server and client that only transfer the same bytes.
 @Command(
         name = "floor",
         mixinStandardHelpOptions = true,
         description = {
-            "CPU of one Weir node and its client, in turn with the least that this machine can do:",
-            "produce: NIO write of batches, read straight into a mapped file, 16 bytes back, 8"
-                    + " outstanding; beside it one partition, one replica, durability"
-                    + " replicated;",
-            "produce into new pages: the same, into a file that grows, as a log does;",
-            "fetch: sendfile, read and dropped; beside it a consumer that checks batches and drops"
-                    + " them.",
-            "All warm-ups are in the processes that are measured and are not counted."
+            "Compares the CPU usage of one Weir node and its client with the floor, a minimal"
+                    + " server and client that only transfer the same bytes:",
+            "produce: the floor writes batches with NIO, reads them directly into a mapped file and"
+                + " replies with 16 bytes, with 8 in flight; Weir uses one partition, one replica"
+                + " and durability=replicated;",
+            "produce into new pages: the same, but into a file that grows like a log;",
+            "fetch: the floor uses sendfile and discards the data; Weir's consumer verifies batches"
+                    + " and discards them.",
+            "Warm-ups run in the measured processes and are excluded from the results."
         },
         footer = {
             "",
@@ -71,28 +72,28 @@ final class BaselineScenario implements Callable<Integer> {
             names = "--record-size",
             paramLabel = "BYTES",
             defaultValue = "1024",
-            description = "Of a record's value, for Weir. Default: ${DEFAULT-VALUE}.")
+            description = "The size of each record value, for Weir. Default: ${DEFAULT-VALUE}.")
     private int recordSize;
 
     @Option(
             names = "--partitions",
             paramLabel = "N",
             defaultValue = "1",
-            description = "Default: ${DEFAULT-VALUE}.")
+            description = "The number of partitions, for Weir. Default: ${DEFAULT-VALUE}.")
     private int partitions;
 
     @Option(
             names = "--gb",
             paramLabel = "GB",
             defaultValue = "3",
-            description = "Counted, of a run of Weir. Default: ${DEFAULT-VALUE}.")
+            description = "The measured volume of each Weir run. Default: ${DEFAULT-VALUE}.")
     private double gb;
 
     @Option(
             names = "--warm-gb",
             paramLabel = "GB",
             defaultValue = "3",
-            description = "Before it, of each run of Weir. Default: ${DEFAULT-VALUE}.")
+            description = "The warm-up volume of each Weir run. Default: ${DEFAULT-VALUE}.")
     private double warmGb;
 
     @Option(
@@ -100,8 +101,9 @@ final class BaselineScenario implements Callable<Integer> {
             paramLabel = "GB",
             defaultValue = "30",
             description =
-                    "Before the first run, into topics that go again: all runs have the same node,"
-                            + " whose compilers are at work that long. Default: ${DEFAULT-VALUE}.")
+                    "The volume written to temporary topics before the first run, to complete JIT"
+                            + " compilation in the node that all runs share. Default:"
+                            + " ${DEFAULT-VALUE}.")
     private double nodeWarmGb;
 
     @Option(
@@ -109,15 +111,16 @@ final class BaselineScenario implements Callable<Integer> {
             paramLabel = "GB",
             defaultValue = "20",
             description =
-                    "Counted, of a run of the floor; half of it goes before. Into new pages go as"
-                            + " many as Weir writes. Default: ${DEFAULT-VALUE}.")
+                    "The measured volume of each floor run, preceded by half as much as warm-up."
+                            + " Runs into new pages use Weir's volume instead. Default:"
+                            + " ${DEFAULT-VALUE}.")
     private double baselineGb;
 
     @Option(
             names = "--without-new-pages",
             description =
-                    "Leaves out the floor into new pages. It fills and frees as much memory as"
-                            + " Weir, which on a virtual machine costs the run after it.")
+                    "Skip the floor run into new pages. It fills and frees as much memory as Weir"
+                            + " does, which slows the following run on a virtual machine.")
     private boolean skipNewPages;
 
     @Option(
@@ -125,14 +128,15 @@ final class BaselineScenario implements Callable<Integer> {
             paramLabel = "DIR",
             defaultValue = "/dev/shm",
             description =
-                    "Where the floor's file of 256 MiB is: in memory, so that no write-back is in"
-                            + " its figures. Default: ${DEFAULT-VALUE}.")
+                    "The directory for the floor's 256 MiB file. It should be in memory, so that"
+                            + " write-back is not measured. Default: ${DEFAULT-VALUE}.")
     private Path baselineDirectory = Path.of("/dev/shm");
 
     @Override
     public Integer call() {
         if (recordSize < 1 || gb <= 0 || warmGb < 0 || nodeWarmGb < 0 || baselineGb <= 0) {
-            throw new ComparisonException("use --record-size, --gb and --floor-gb above 0");
+            throw new ComparisonException(
+                    "--record-size, --gb and --floor-gb must be greater than 0");
         }
         try (var session = new BenchmarkSession(common)) {
             var weir = session.startWeir(1);
@@ -173,7 +177,7 @@ final class BaselineScenario implements Callable<Integer> {
         }
     }
 
-    /// What was measured, beside each floor.
+    /// Weir's results paired with those of each baseline.
     private static final class Results {
         private final ComparisonResult produce = new ComparisonResult("weir", "floor", METRICS);
         private final ComparisonResult produceNewPages =
@@ -200,7 +204,7 @@ final class BaselineScenario implements Callable<Integer> {
         if (!skipNewPages) {
             trials.add(
                     new Trial(
-                            "produce anew ",
+                            "produce floor (new pages)",
                             () -> measureBaseline(session, BaselineServer.PRODUCE_NEW_PAGES, run)));
         }
         var produced = runAlternating(session, run, trials.toArray(Trial[]::new));
@@ -226,9 +230,10 @@ final class BaselineScenario implements Callable<Integer> {
 
     private record Trial(String name, Supplier<Map<BenchmarkMetric, Double>> measure) {}
 
-    /// Every other run the last goes first, so that a drift of the machine meets all alike.
+    /// Runs the trials, reversing their order in every other run so that drift in the machine's
+    /// performance affects all equally.
     ///
-    /// @return what each measured, in the order of the arguments
+    /// @return the measurements in the order of the arguments
     private static List<Map<BenchmarkMetric, Double>> runAlternating(
             BenchmarkSession session, int run, Trial... trials) {
         var isForward = run % 2 == 1;
@@ -276,7 +281,8 @@ final class BaselineScenario implements Callable<Integer> {
                 json.get(MEGABYTES_PER_SECOND.name()).asDouble(), total - client, client);
     }
 
-    /// A consumer's warm-up ends with a batch, so it may have taken a part of what counts.
+    /// Checks the number of measured records. A consumer's warm-up ends at a batch boundary, so it
+    /// may have read some of the records that were meant to be measured.
     private static void checkCount(
             String operation, JsonNode json, ThroughputWorkload load, long warmUp) {
         var records = json.get("records").asLong();
@@ -286,12 +292,14 @@ final class BaselineScenario implements Callable<Integer> {
                         : records > 0 && records <= load.records();
         if (!isExpected) {
             throw new ComparisonException(
-                    "weir %s: %d of %d records counted: no figure is worth much"
+                    "weir %s: %d of %d records were counted, so the results are invalid"
                             .formatted(operation, records, load.records()));
         }
     }
 
-    /// @param operation the node is asked for
+    /// Starts a baseline server and measures one operation.
+    ///
+    /// @param operation one of the operation constants of [BaselineServer]
     private Map<BenchmarkMetric, Double> measureBaseline(
             BenchmarkSession session, int operation, int run) {
         WaitUtils.settle(common.settleMs);
@@ -312,7 +320,8 @@ final class BaselineScenario implements Callable<Integer> {
                                     session.directory().resolve("floor-node.err"));
             var port = node.inputReader().readLine();
             if (port == null) {
-                throw new ComparisonException("the floor's node did not start: see floor-node.err");
+                throw new ComparisonException(
+                        "the baseline server did not start: see floor-node.err");
             }
             return runBaselineClient(session, operation, port, node.pid());
         } catch (IOException e) {
@@ -399,12 +408,12 @@ final class BaselineScenario implements Callable<Integer> {
         parameters.put("floorGb", baselineGb);
         var map = new LinkedHashMap<String, Object>();
         map.put("scenario", "floor");
-        map.put("asked", parameters);
+        map.put("parameters", parameters);
         map.put("machine", MachineInfo.describe(session.directory()));
         map.put("weir", weir.describe());
         map.put("produce", results.produce.toMap());
         if (!skipNewPages) {
-            map.put("produceAnew", results.produceNewPages.toMap());
+            map.put("produceNewPages", results.produceNewPages.toMap());
         }
         map.put("fetch", results.fetch.toMap());
         map.put("verified", true);
@@ -417,7 +426,7 @@ final class BaselineScenario implements Callable<Integer> {
                 Files.deleteIfExists(file);
             }
         } catch (IOException e) {
-            // It goes with the directory, or with the machine's memory: no figure depends on it.
+            // The file is removed with the directory or on reboot, and no result depends on it.
         }
     }
 }

@@ -11,7 +11,8 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 
-/// What is asked of two clusters of three, and the warm-up of both.
+/// The options shared by the scenarios that compare two three-node clusters, with helpers that warm
+/// up the clusters and produce to them.
 final class BenchmarkClusterOptions {
 
     static final int NODES = 3;
@@ -23,7 +24,7 @@ final class BenchmarkClusterOptions {
             names = "--record-size",
             paramLabel = "BYTES",
             defaultValue = "1024",
-            description = "Of a record's value. Default: ${DEFAULT-VALUE}.")
+            description = "The size of each record value. Default: ${DEFAULT-VALUE}.")
     int recordSize;
 
     @Option(
@@ -31,15 +32,17 @@ final class BenchmarkClusterOptions {
             paramLabel = "replicated|fsync",
             defaultValue = "replicated",
             description = {
-                "When Weir acknowledges: in the page cache of every in-sync replica, as Kafka; or"
-                        + " on their stable storage.",
+                "When Weir acknowledges a record: once it is in the page cache of every in-sync"
+                        + " replica, as in Kafka (replicated), or on their stable storage (fsync).",
                 "Default: ${DEFAULT-VALUE}."
             })
     private String durability = "replicated";
 
     @Option(
             names = "--kafka-fsync",
-            description = "Kafka flushes every batch (flush.messages=1). It never does by default.")
+            description =
+                    "Make Kafka flush every batch (flush.messages=1), which it does not do by"
+                            + " default.")
     private boolean isKafkaFsync;
 
     @Option(
@@ -47,11 +50,11 @@ final class BenchmarkClusterOptions {
             paramLabel = "GB",
             defaultValue = "5",
             description =
-                    "Values that each cluster takes first, uncounted: its JIT compilers need"
-                            + " gigabytes. Default: ${DEFAULT-VALUE}.")
+                    "The unmeasured volume to produce to each cluster first. JIT compilation takes"
+                            + " several gigabytes. Default: ${DEFAULT-VALUE}.")
     private double warmGb;
 
-    /// A topic of three replicas.
+    /// Returns the specification of a topic with three replicas.
     TopicSpec topic(SystemUnderTest system, String name, int partitions) {
         var isFsync =
                 switch (durability.toLowerCase(Locale.ROOT)) {
@@ -65,7 +68,7 @@ final class BenchmarkClusterOptions {
                 name, partitions, NODES, MIN_IN_SYNC, isKafka ? isKafkaFsync : isFsync);
     }
 
-    /// Lets each cluster take its warm-up, in a topic that is deleted again.
+    /// Produces the warm-up volume to each cluster, using a temporary topic.
     void warmUp(BenchmarkSession session, AlternatingRunner runner) {
         var records = Math.round(warmGb * 1e9 / WARM_RECORD_SIZE);
         if (records < 1) {
@@ -79,7 +82,7 @@ final class BenchmarkClusterOptions {
         }
     }
 
-    /// Makes the load's topic, produces it and checks that everything is there.
+    /// Creates the workload's topic, produces the records and verifies that all are stored.
     Map<BenchmarkMetric, Double> produce(
             BenchmarkSession session,
             SystemUnderTest system,
@@ -93,7 +96,7 @@ final class BenchmarkClusterOptions {
         return measurements;
     }
 
-    /// For the JSON line.
+    /// Returns these options for the JSON result.
     Map<String, Object> toMap(CommonBenchmarkOptions common) {
         var map = new LinkedHashMap<String, Object>();
         map.put("runs", common.runs);

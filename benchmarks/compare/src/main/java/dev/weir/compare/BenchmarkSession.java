@@ -13,11 +13,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 
-/// One call of the program: its directory, its processes, what it prints. The end of the program, a
-/// signal's too, stops the processes and removes the directory.
+/// One invocation of the benchmark harness, which owns the working directory, the child processes
+/// and the output. Closing it, or a signal, stops the processes and removes the directory.
 final class BenchmarkSession implements AutoCloseable {
 
-    /// What stays free on the disk whatever a scenario needs.
+    /// The disk space to keep free in addition to what a scenario needs.
     private static final double SPARE_GB = 2;
 
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -38,7 +38,7 @@ final class BenchmarkSession implements AutoCloseable {
             try (var files = Files.list(directory)) {
                 if (files.findAny().isPresent()) {
                     throw new ComparisonException(
-                            "--dir %s is not empty: name one that is".formatted(directory));
+                            "--dir %s is not empty: use an empty directory".formatted(directory));
                 }
             }
         } catch (IOException e) {
@@ -60,7 +60,7 @@ final class BenchmarkSession implements AutoCloseable {
         return directory;
     }
 
-    /// Starts Weir's nodes.
+    /// Starts a Weir cluster.
     WeirSystemUnderTest startWeir(int nodes) {
         progress("starting %d Weir nodes", nodes);
         var home = directory.resolve(WeirSystemUnderTest.NAME);
@@ -74,7 +74,7 @@ final class BenchmarkSession implements AutoCloseable {
                         home);
     }
 
-    /// Starts the cluster that Weir is measured against: Kafka, or another build of Weir.
+    /// Starts the cluster that Weir is compared with: Kafka, or another build of Weir.
     SystemUnderTest startReference(int nodes, KafkaBenchmarkOptions kafka) {
         if (options.baselineBinary == null) {
             return startKafka(nodes, kafka);
@@ -89,13 +89,13 @@ final class BenchmarkSession implements AutoCloseable {
                 : baseline;
     }
 
-    /// The same, loaded as the options want.
+    /// Starts a Weir cluster that is driven by Kafka's clients if the options request it.
     WeirSystemUnderTest startWeir(int nodes, KafkaBenchmarkOptions kafka) {
         var weir = startWeir(nodes);
         return kafka.usesKafkaClientsForWeir() ? weir.withKafkaClients(kafka.client()) : weir;
     }
 
-    /// Starts Kafka's nodes.
+    /// Starts a Kafka cluster.
     private KafkaSystemUnderTest startKafka(int nodes, KafkaBenchmarkOptions kafka) {
         var client = kafka.client();
         progress("starting %d Kafka nodes", nodes);
@@ -103,42 +103,43 @@ final class BenchmarkSession implements AutoCloseable {
                 processes, nodes, directory.resolve("kafka"), kafka.config, client);
     }
 
-    /// @param gigabytes that are about to be written, all replicas together
-    /// @throws ComparisonException the disk has no room for them
+    /// Checks the free disk space.
+    ///
+    /// @param gigabytes the volume about to be written, including all replicas
+    /// @throws ComparisonException if there is not enough space
     void checkDisk(double gigabytes) {
         try {
             var free = Files.getFileStore(directory).getUsableSpace() / 1e9;
             if (free < gigabytes + SPARE_GB) {
                 throw new ComparisonException(
-                        "%.1f GB are free at %s and a load needs %.1f: use --dir on a larger disk,"
-                                        .formatted(free, directory, gigabytes + SPARE_GB)
-                                + " less --warm-gb or fewer --records");
+                        "%.1f GB are free at %s but the workload needs %.1f: use --dir on a larger disk, a smaller --warm-gb or fewer --records"
+                                .formatted(free, directory, gigabytes + SPARE_GB));
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    /// Deletes a topic that has served, unless all are kept to the end.
+    /// Deletes a topic after use, unless the options keep all topics.
     void deleteTopic(SystemUnderTest system, String topic) {
         if (!options.keepTopics) {
             system.deleteTopic(topic);
         }
     }
 
-    /// Says what goes on, on standard error.
+    /// Prints a progress message on standard error.
     void progress(String format, Object... arguments) {
         System.err.printf(format + "%n", arguments);
     }
 
-    /// Prints lines for people.
+    /// Prints lines on standard output if the output format is text.
     void print(List<String> lines) {
         if (options.output == CommonBenchmarkOptions.OutputFormat.TEXT) {
             lines.forEach(System.out::println);
         }
     }
 
-    /// Prints the JSON line.
+    /// Prints the result as one line of JSON, and appends it to `--json-file` if that is set.
     void printJson(Map<String, Object> result) {
         try {
             var line = JSON.writeValueAsString(result);
@@ -174,7 +175,7 @@ final class BenchmarkSession implements AutoCloseable {
                 Files.deleteIfExists(file);
             }
         } catch (IOException e) {
-            progress("warning: %s is not removed: %s", directory, e);
+            progress("warning: cannot remove %s: %s", directory, e);
         }
     }
 }

@@ -14,7 +14,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 
-/// Starts the processes of a comparison and sees to their end, whatever ends this one.
+/// Starts the child processes of a benchmark and stops any that are still running when it is
+/// closed.
 final class ChildProcessManager implements AutoCloseable {
 
     private static final long MAX_RUN_MINUTES = 60;
@@ -24,29 +25,33 @@ final class ChildProcessManager implements AutoCloseable {
     private final Path logDirectory;
     private final ConcurrentLinkedQueue<Process> running = new ConcurrentLinkedQueue<>();
 
-    /// A program that ran to its end, with exit code 0.
+    /// The result of a process that exited with code 0.
     ///
-    /// @param lines of its standard output
-    /// @param cpuSeconds of its whole life, that of what it ran included
+    /// @param lines its standard output
+    /// @param cpuSeconds its total CPU time, including that of its own children
     record ProcessResult(List<String> lines, double cpuSeconds) {
 
-        /// @throws ComparisonException it wrote nothing
+        /// Returns the last line of output.
+        ///
+        /// @throws ComparisonException if there was no output
         String lastLine() {
             if (lines.isEmpty()) {
-                throw new ComparisonException("a client wrote nothing: see its log");
+                throw new ComparisonException("a benchmark client produced no output: see its log");
             }
             return lines.getLast();
         }
     }
 
-    /// @param logDirectory an existing directory, for standard error
+    /// Creates a manager.
+    ///
+    /// @param logDirectory an existing directory for the processes' output files
     ChildProcessManager(Path logDirectory) {
         this.logDirectory = logDirectory;
     }
 
-    /// Starts a process that stays.
+    /// Starts a long-running process.
     ///
-    /// @param log of both its outputs
+    /// @param log receives its standard output and standard error
     Process start(List<String> command, Path log) {
         return start(
                 new ProcessBuilder(command)
@@ -54,7 +59,7 @@ final class ChildProcessManager implements AutoCloseable {
                         .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile())));
     }
 
-    /// The same, with variables besides this process's own.
+    /// Starts a long-running process with additional environment variables.
     Process start(List<String> command, Map<String, String> environment, Path log) {
         var builder =
                 new ProcessBuilder(command)
@@ -64,10 +69,10 @@ final class ChildProcessManager implements AutoCloseable {
         return start(builder);
     }
 
-    /// Starts a process that stays and whose standard output is read by the caller.
+    /// Starts a long-running process whose standard output the caller reads.
     ///
-    /// @param environment added to this process's own
-    /// @param log of its standard error
+    /// @param environment additional environment variables
+    /// @param log receives its standard error
     Process startPiped(List<String> command, Map<String, String> environment, Path log) {
         var builder =
                 new ProcessBuilder(command)
@@ -76,12 +81,12 @@ final class ChildProcessManager implements AutoCloseable {
         return start(builder);
     }
 
-    /// Runs a program to its end. Not while another child may end: their CPU could not be told
-    /// apart.
+    /// Runs a process to completion. No other child may exit meanwhile, because its CPU time would
+    /// be included.
     ///
-    /// @param name of its logs
-    /// @param environment added to this process's own
-    /// @throws ComparisonException its exit code is not 0
+    /// @param name the base name of its log files
+    /// @param environment additional environment variables
+    /// @throws ComparisonException if it times out or its exit code is not 0
     ProcessResult run(String name, List<String> command, Map<String, String> environment) {
         var out = logDirectory.resolve(name + ".out").toFile();
         var err = logDirectory.resolve(name + ".err").toFile();
@@ -92,13 +97,13 @@ final class ChildProcessManager implements AutoCloseable {
         try {
             if (!process.waitFor(MAX_RUN_MINUTES, TimeUnit.MINUTES)) {
                 throw new ComparisonException(
-                        "%s did not end in %d min: run fewer records"
+                        "%s did not finish within %d min: use fewer records"
                                 .formatted(name, MAX_RUN_MINUTES));
             }
             running.remove(process);
             if (process.exitValue() != 0) {
                 throw new ComparisonException(
-                        "%s ended with code %d: %s"
+                        "%s exited with code %d: %s"
                                 .formatted(name, process.exitValue(), lastLines(err)));
             }
             return new ProcessResult(
@@ -112,7 +117,8 @@ final class ChildProcessManager implements AutoCloseable {
         }
     }
 
-    /// Stops processes with SIGTERM, all at once, and with SIGKILL after a minute.
+    /// Sends SIGTERM to all of the processes, and SIGKILL to any that has not exited after a
+    /// minute.
     void stop(List<Process> processes) {
         processes.forEach(Process::destroy);
         for (var process : processes) {
@@ -128,7 +134,7 @@ final class ChildProcessManager implements AutoCloseable {
         }
     }
 
-    /// Stops what still runs.
+    /// Stops all processes that are still running.
     @Override
     public void close() {
         stop(new ArrayList<>(running));

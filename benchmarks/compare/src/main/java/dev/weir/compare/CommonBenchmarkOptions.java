@@ -7,14 +7,14 @@ import picocli.CommandLine.Option;
 
 import java.nio.file.Path;
 
-/// What every scenario asks.
+/// The command-line options shared by all benchmark scenarios.
 final class CommonBenchmarkOptions {
 
-    /// Form of the answer.
+    /// The value of `--output`.
     enum OutputFormat {
-        /// Tables, then the JSON line.
+        /// Tables followed by the JSON line.
         TEXT,
-        /// The JSON line alone.
+        /// Only the JSON line.
         JSON
     }
 
@@ -22,25 +22,25 @@ final class CommonBenchmarkOptions {
             names = "--runs",
             paramLabel = "N",
             defaultValue = "4",
-            description = "Counted runs of each. Default: ${DEFAULT-VALUE}.")
+            description = "The number of measured runs per system. Default: ${DEFAULT-VALUE}.")
     int runs;
 
     @Option(
             names = "--dir",
             paramLabel = "DIR",
-            description = "Where data and logs are. Default: a temporary directory.")
+            description = "The directory for data and logs. Default: a temporary directory.")
     @Nullable Path directory;
 
-    @Option(names = "--keep", description = "Leave the directory there.")
+    @Option(names = "--keep", description = "Keep the directory after the benchmark.")
     boolean keepDirectory;
 
     @Option(
             names = "--keep-topics",
             description = {
-                "Delete topics only at the end, so that memory stays full of cached pages, as on a"
-                    + " node that has worked for a while. For virtual machines whose host takes"
-                    + " free memory back: there each page that is used again costs many times what"
-                    + " writing to it does, and the figures are the host's."
+                "Delete topics only at the end, so that the page cache stays full, as on a"
+                    + " long-running node. Use this on virtual machines whose host reclaims free"
+                    + " memory: reusing a reclaimed page costs many times more than writing to it,"
+                    + " and would dominate the results."
             })
     boolean keepTopics;
 
@@ -48,41 +48,45 @@ final class CommonBenchmarkOptions {
             names = "--settle-ms",
             paramLabel = "MS",
             defaultValue = "2000",
-            description = "Pause before each run. Default: ${DEFAULT-VALUE}.")
+            description = "The pause before each run. Default: ${DEFAULT-VALUE}.")
     long settleMs;
 
     @Option(
             names = "--output",
             paramLabel = "text|json",
             defaultValue = "text",
-            description = "Default: ${DEFAULT-VALUE}.")
+            description = "Output format. Default: ${DEFAULT-VALUE}.")
     OutputFormat output = OutputFormat.TEXT;
 
     @Option(
             names = "--json-file",
             paramLabel = "FILE",
-            description = "The JSON line is appended to it.")
+            description = "Append the JSON line to this file.")
     @Nullable Path jsonFile;
 
     @Option(
             names = "--weir",
             paramLabel = "FILE",
             description =
-                    "A Weir to measure. Default: the one file of this repository, built first when"
-                            + " a source is newer.")
+                    "The Weir binary to measure. Default: this repository's binary, rebuilt first"
+                            + " if the sources have changed.")
     @Nullable Path weirBinary;
 
     @Option(
             names = "--before",
             paramLabel = "FILE",
             description =
-                    "Another build of Weir, which takes the place of Kafka: what a change costs.")
+                    "Compare with this other Weir binary instead of Kafka, to measure the effect of"
+                            + " a change.")
     @Nullable Path baselineBinary;
 
-    /// @throws ComparisonException a number is out of its range
+    /// Validates the options.
+    ///
+    /// @throws ComparisonException if a number is out of range
     void validate() {
         if (runs < 1 || settleMs < 0) {
-            throw new ComparisonException("use --runs 1 or more, and no negative --settle-ms");
+            throw new ComparisonException(
+                    "--runs must be at least 1, and --settle-ms must not be negative");
         }
     }
 }

@@ -3,8 +3,8 @@ package dev.weir.compare;
 
 import org.jspecify.annotations.Nullable;
 
-/// The comparison cannot go on, or its figures would not be worth anything. The message is one line
-/// with the cause and, after a colon, the cure.
+/// Thrown when a benchmark cannot continue or its results would be invalid. The message is one line
+/// with the cause and, after a colon, the remedy.
 final class ComparisonException extends RuntimeException {
 
     ComparisonException(String message) {

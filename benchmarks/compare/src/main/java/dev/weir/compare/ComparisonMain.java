@@ -4,16 +4,18 @@ package dev.weir.compare;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/// The program: see the package.
+/// The entry point of `benchmarks/compare/run`, which compares the performance of Weir with Apache
+/// Kafka or a baseline. Each scenario is a subcommand.
 @Command(
         name = "benchmarks/compare/run",
         mixinStandardHelpOptions = true,
         description = {
-            "Runs Weir and Apache Kafka in turn on the same work after the same warm-up, on this"
-                    + " machine, and prints medians, ranges and ratios; or Weir beside what the"
-                    + " machine can do at best (floor).",
-            "The last line on standard output is JSON with every run. Exit code 0: all runs ended,"
-                    + " and what was acknowledged or consumed is what was sent."
+            "Runs the same workload alternately on Weir and Apache Kafka on this machine, after the"
+                    + " same warm-up, and prints medians, ranges and ratios. The 'floor' scenario"
+                    + " compares Weir with a minimal baseline server instead.",
+            "The last line on standard output is JSON with the results of every run. Exit code 0"
+                    + " means that all runs completed and all records sent were acknowledged or"
+                    + " consumed."
         },
         subcommands = {
             ProduceScenario.class,
@@ -27,7 +29,7 @@ final class ComparisonMain {
 
     private ComparisonMain() {}
 
-    /// Runs the scenario named first.
+    /// Runs the scenario that the first argument names.
     public static void main(String[] arguments) {
         var commandLine = new CommandLine(new ComparisonMain());
         commandLine.setCaseInsensitiveEnumValuesAllowed(true);

@@ -11,14 +11,15 @@ import picocli.CommandLine.Option;
 import java.util.Map;
 import java.util.concurrent.Callable;
 
-/// `run consume`: one consumer, as fast as it goes, of a topic that was just produced.
+/// The `run consume` benchmark, which measures the maximum throughput of one consumer on a freshly
+/// produced topic.
 @Command(
         name = "consume",
         mixinStandardHelpOptions = true,
         description =
-                "One consumer as fast as it goes, of all partitions of one topic, from the"
-                        + " beginning: every record decoded, no group, data in the page cache. The"
-                        + " runs read the same records again.",
+                "Measures the maximum throughput of one consumer that reads all partitions of a"
+                    + " topic from the beginning and decodes every record. The data is in the page"
+                    + " cache, and every run reads the same records. No group is used by default.",
         footer = {"", "Examples:", "  benchmarks/compare/run consume --runs 5"})
 final class ConsumeScenario implements Callable<Integer> {
 
@@ -32,14 +33,16 @@ final class ConsumeScenario implements Callable<Integer> {
             names = "--partitions",
             paramLabel = "N",
             defaultValue = "6",
-            description = "Default: ${DEFAULT-VALUE}.")
+            description = "The number of partitions. Default: ${DEFAULT-VALUE}.")
     private int partitions;
 
     @Option(
             names = "--records",
             paramLabel = "N",
             defaultValue = "0",
-            description = "Of the topic; each run reads them all. Default: 1.5 GB.")
+            description =
+                    "The number of records in the topic; each run reads all of them. Default: 1.5"
+                            + " GB of records.")
     private long records;
 
     @Option(
@@ -47,13 +50,13 @@ final class ConsumeScenario implements Callable<Integer> {
             paramLabel = "N",
             defaultValue = "3",
             description =
-                    "How often the topic is read before it counts. Default: ${DEFAULT-VALUE}.")
+                    "The number of unmeasured reads of the topic before the first run. Default:"
+                            + " ${DEFAULT-VALUE}.")
     private int warmReads;
 
     @Option(
             names = "--group",
-            description =
-                    "The consumers are members of a consumer group, and commit by themselves.")
+            description = "Consume as a member of a consumer group, with auto-commit.")
     private boolean useGroup;
 
     private int reads;
@@ -75,7 +78,7 @@ final class ConsumeScenario implements Callable<Integer> {
             }
             for (var i = 0; i < warmReads; i++) {
                 for (var system : runner.systems()) {
-                    session.progress("uncounted read of %s", system.name());
+                    session.progress("warm-up read of %s", system.name());
                     consume(runner, system, load);
                 }
             }
@@ -96,7 +99,8 @@ final class ConsumeScenario implements Callable<Integer> {
         return 0;
     }
 
-    /// A group goes on where it got: each run has its own.
+    /// Runs one consumer. With `--group`, each run uses a new group, because a group resumes from
+    /// its committed offsets.
     private Map<BenchmarkMetric, Double> consume(
             AlternatingRunner runner, SystemUnderTest system, ThroughputWorkload load) {
         var groupLoad = useGroup ? load.withGroup("run-" + ++reads) : load;

@@ -8,24 +8,24 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/// User and system time of processes, from `/proc`.
+/// Reads the CPU time (user plus system) of processes from `/proc`.
 public final class CpuTime {
 
     private CpuTime() {}
 
-    /// CPU seconds of this process since its start, that of the JVM included.
+    /// Returns the CPU seconds that this process has used, including JVM startup.
     public static double ownSeconds() {
         return stat("self").ownSeconds();
     }
 
-    /// CPU seconds of the processes together since their starts.
+    /// Returns the total CPU seconds that the given processes have used since they started.
     ///
-    /// @throws ComparisonException when one of them does not run any more
+    /// @throws ComparisonException if one of them has exited
     public static double seconds(List<Long> pids) {
         return pids.stream().mapToDouble(pid -> stat(String.valueOf(pid)).ownSeconds()).sum();
     }
 
-    /// CPU seconds, over their whole lives, of all children of this process that have ended.
+    /// Returns the total CPU seconds of all exited children of this process.
     public static double exitedChildrenSeconds() {
         return stat("self").childSeconds();
     }
@@ -35,7 +35,9 @@ public final class CpuTime {
             return ProcessStat.parse(Files.readString(Path.of("/proc", pid, "stat")));
         } catch (IOException e) {
             throw new ComparisonException(
-                    "process %s ended: see its log, --dir DIR --keep keeps it".formatted(pid), e);
+                    "process %s has exited: see its log, which --dir DIR --keep preserves"
+                            .formatted(pid),
+                    e);
         }
     }
 }

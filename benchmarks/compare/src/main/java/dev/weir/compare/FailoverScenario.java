@@ -13,21 +13,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 
-/// `run failover`: how long a producer hears nothing when its leader is killed.
+/// The `run failover` benchmark, which measures how long a producer receives no acknowledgements
+/// after its partition's leader is killed.
 @Command(
         name = "failover",
         mixinStandardHelpOptions = true,
         description = {
-            "Kafka's own producer on both sides, with its defaults, sends 200 numbered records a"
-                    + " second to one partition. Its leader's process is killed (-9) in each run.",
-            "Measured is the longest time without an acknowledgement. Then everything is read:"
-                    + " a number that is missing, twice there, or out of order ends the program."
+            "Kafka's producer, with default settings on both systems, sends 200 numbered records"
+                + " per second to one partition. Each run kills the leader's process with kill -9.",
+            "The result is the longest time without an acknowledgement. All records are then read"
+                    + " back, and a missing, duplicated or reordered record fails the benchmark."
         },
         footer = {"", "Example:", "  benchmarks/compare/run failover --runs 10"})
 final class FailoverScenario implements Callable<Integer> {
 
     private static final BenchmarkMetric FAILOVER_TIME =
-            new BenchmarkMetric("failoverMs", "blind ms", 0);
+            new BenchmarkMetric("failoverMs", "failover ms", 0);
 
     @Mixin private CommonBenchmarkOptions common = new CommonBenchmarkOptions();
     @Mixin private BenchmarkClusterOptions cluster = new BenchmarkClusterOptions();
@@ -37,7 +38,7 @@ final class FailoverScenario implements Callable<Integer> {
             names = "--rate",
             paramLabel = "N",
             defaultValue = "200",
-            description = "Records a second. Default: ${DEFAULT-VALUE}.")
+            description = "The number of records to send per second. Default: ${DEFAULT-VALUE}.")
     private int rate;
 
     @Override

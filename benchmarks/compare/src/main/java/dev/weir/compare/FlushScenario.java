@@ -23,15 +23,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/// `run flushes`: what stable storage takes at least, when all replicas are on one disk.
+/// The `run flushes` benchmark, which measures the disk's fsync latency: the lower bound for a
+/// durable write when all replicas share one disk.
 @Command(
         name = "flushes",
         mixinStandardHelpOptions = true,
         description = {
-            "Writes a record to as many files as there are replicas and flushes them (fdatasync),"
-                + " all at the same time, over and over: from the first write until the last flush"
-                + " has returned.",
-            "Three nodes on one disk cannot acknowledge a record with durability fsync any faster."
+            "Repeatedly writes a record to one file per replica and flushes all files concurrently"
+                    + " (fdatasync). Measures the time from the first write until the last flush"
+                    + " returns.",
+            "This is the lower bound for acknowledging a record with durability=fsync when the"
+                    + " nodes share one disk."
         })
 final class FlushScenario implements Callable<Integer> {
 
@@ -46,20 +48,20 @@ final class FlushScenario implements Callable<Integer> {
             paramLabel = "N",
             split = ",",
             defaultValue = "1,3",
-            description = "Files at a time. Default: ${DEFAULT-VALUE}.")
+            description = "The numbers of files to flush concurrently. Default: ${DEFAULT-VALUE}.")
     private List<Integer> replicas = List.of();
 
     @Option(
             names = "--count",
             paramLabel = "N",
             defaultValue = "10000",
-            description = "Flushes that count, of each run. Default: ${DEFAULT-VALUE}.")
+            description = "The number of measured flushes per run. Default: ${DEFAULT-VALUE}.")
     private int count;
 
     @Override
     public Integer call() {
         if (count < 1 || replicas.stream().anyMatch(files -> files < 1)) {
-            throw new ComparisonException("use --count and --replicas of 1 or more");
+            throw new ComparisonException("--count and --replicas must be at least 1");
         }
         try (var session = new BenchmarkSession(common)) {
             var runs = new ArrayList<Map<String, Object>>();
@@ -116,7 +118,8 @@ final class FlushScenario implements Callable<Integer> {
                 latencies.percentileMs(0.99));
     }
 
-    /// Written once, as a log's space is: then a flush changes no structure of the file system.
+    /// Creates a file filled with zeros, like a preallocated segment, so that later flushes change
+    /// no file system metadata.
     private static FileChannel prepare(Path path) throws IOException {
         var channel =
                 FileChannel.open(

@@ -13,11 +13,12 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/// Kafka nodes, each broker and controller, on free ports of 127.0.0.1, as their distribution's
-/// scripts start them; everything that is not written here is Kafka's default.
+/// Runs a local Apache Kafka cluster for benchmarks. Each node is a combined broker and controller
+/// on free ports of 127.0.0.1, started as Kafka's scripts would start it. Settings that this class
+/// does not list keep Kafka's defaults.
 final class KafkaBenchmarkCluster {
 
-    /// What `kafka-run-class.sh` passes to every program.
+    /// The JVM options that `kafka-run-class.sh` uses.
     static final List<String> JVM_OPTIONS =
             List.of(
                     "-server",
@@ -27,10 +28,11 @@ final class KafkaBenchmarkCluster {
                     "-XX:+ExplicitGCInvokesConcurrent",
                     "-Djava.awt.headless=true");
 
-    /// What `kafka-server-start.sh` passes.
+    /// The heap options that `kafka-server-start.sh` uses.
     static final List<String> HEAP_OPTIONS = List.of("-Xms1g", "-Xmx1g");
 
-    /// So that a deleted topic's files go soon, not after a minute; nothing else depends on it.
+    /// Removes a deleted topic's files quickly instead of after a minute. It has no other effect on
+    /// the benchmarks.
     private static final int DELETE_DELAY_MS = 1000;
 
     private static final String CLUSTER_ID = "ErM8dTr9RQSHyzQ6ZNmXZw";
@@ -41,9 +43,9 @@ final class KafkaBenchmarkCluster {
     private final List<Path> dataDirectories = new ArrayList<>();
     private final String bootstrap;
 
-    /// Formats and starts them. They may not serve yet.
+    /// Formats and starts the nodes, without waiting for them to be ready.
     ///
-    /// @param extraProperties lines of `server.properties`, `key=value`
+    /// @param extraProperties additional `key=value` lines for `server.properties`
     KafkaBenchmarkCluster(
             ChildProcessManager processManager,
             int nodes,
@@ -92,7 +94,7 @@ final class KafkaBenchmarkCluster {
 
     /// Kills a node.
     ///
-    /// @return starts it again
+    /// @return an action that restarts it
     Runnable kill(int id) {
         processes.get(id - 1).destroyForcibly();
         return () -> processes.set(id - 1, start(configs.get(id - 1)));
@@ -114,7 +116,7 @@ final class KafkaBenchmarkCluster {
         return processes.stream().allMatch(Process::isAlive);
     }
 
-    /// The beginning of a command: this JVM's program, on this class path.
+    /// Returns the start of a `java` command line that uses this JVM's executable and class path.
     static List<String> javaCommand(String logging, List<String> options) {
         var command = new ArrayList<String>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());

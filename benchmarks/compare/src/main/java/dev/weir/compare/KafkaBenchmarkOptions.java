@@ -6,7 +6,8 @@ import picocli.CommandLine.Option;
 import java.util.List;
 import java.util.Locale;
 
-/// How Kafka is run and loaded.
+/// The command-line options that configure the Kafka brokers and select the clients that generate
+/// load.
 final class KafkaBenchmarkOptions {
 
     @Option(
@@ -14,9 +15,9 @@ final class KafkaBenchmarkOptions {
             paramLabel = "same|perf-tool",
             defaultValue = "same",
             description = {
-                "same: clients that make and count records as weir bench does;",
-                "perf-tool: Kafka's ProducerPerformance, which makes every byte of every record"
-                        + " anew, and ConsumerPerformance.",
+                "same: load Kafka with clients that generate and count records as weir bench does;",
+                "perf-tool: use Kafka's ProducerPerformance, which regenerates every byte of every"
+                        + " record, and ConsumerPerformance.",
                 "Default: ${DEFAULT-VALUE}."
             })
     private String client = "same";
@@ -24,7 +25,7 @@ final class KafkaBenchmarkOptions {
     @Option(
             names = "--kafka-config",
             paramLabel = "KEY=VALUE",
-            description = "Added to every server.properties.")
+            description = "Add this line to every server.properties.")
     List<String> config = List.of();
 
     @Option(
@@ -32,13 +33,13 @@ final class KafkaBenchmarkOptions {
             paramLabel = "weir|kafka",
             defaultValue = "weir",
             description = {
-                "weir: Weir's nodes are loaded by weir bench, over gRPC;",
-                "kafka: by the same program as Kafka's, over Kafka's protocol.",
+                "weir: load Weir with weir bench, over gRPC;",
+                "kafka: load Weir with the same clients as Kafka, over the Kafka protocol.",
                 "Default: ${DEFAULT-VALUE}."
             })
     private String weirClient = "weir";
 
-    /// Whether Kafka's clients load Weir's nodes too.
+    /// Returns whether Weir is also benchmarked with Kafka's clients.
     boolean usesKafkaClientsForWeir() {
         return switch (weirClient.toLowerCase(Locale.ROOT)) {
             case "weir" -> false;
@@ -47,7 +48,9 @@ final class KafkaBenchmarkOptions {
         };
     }
 
-    /// @throws ComparisonException there is no such client
+    /// Returns the kind of Kafka client selected by `--kafka-client`.
+    ///
+    /// @throws ComparisonException if the value is unknown
     KafkaClientLauncher.ClientKind client() {
         return switch (client.toLowerCase(Locale.ROOT)) {
             case "same" -> KafkaClientLauncher.ClientKind.SAME;

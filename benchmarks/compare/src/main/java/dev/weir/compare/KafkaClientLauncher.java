@@ -11,17 +11,18 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.regex.Pattern;
 
-/// Kafka's own clients, against whichever cluster speaks their protocol.
+/// Runs benchmark workloads with Kafka's Java clients in child processes, against any cluster that
+/// supports the Kafka protocol.
 ///
-/// @param bootstrap where they connect
+/// @param bootstrap the bootstrap servers
 record KafkaClientLauncher(ChildProcessManager processes, String bootstrap, ClientKind client) {
 
-    /// Which programs load it.
+    /// The programs that generate the load.
     enum ClientKind {
-        /// Of this package: they make and count records in the way `weir bench` does.
+        /// This harness's load generators, which generate and count records as `weir bench` does.
         SAME,
-        /// Kafka's own `ProducerPerformance` and `ConsumerPerformance`, as most people run it. The
-        /// first makes every byte of every record anew, which is CPU of the client.
+        /// Kafka's widely used `ProducerPerformance` and `ConsumerPerformance`. The former
+        /// regenerates every byte of every record, which adds to the client's CPU time.
         PERF_TOOL
     }
 

@@ -17,7 +17,8 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
 
-/// Apache Kafka: nodes as [KafkaBenchmarkCluster] starts them, and two kinds of clients.
+/// Apache Kafka as a benchmark target: a [KafkaBenchmarkCluster] with clients run by a
+/// [KafkaClientLauncher].
 final class KafkaSystemUnderTest implements SystemUnderTest {
 
     private final ChildProcessManager processes;
@@ -25,9 +26,9 @@ final class KafkaSystemUnderTest implements SystemUnderTest {
     private final KafkaClientLauncher clients;
     private final Admin admin;
 
-    /// Starts a cluster and waits until it serves.
+    /// Starts a cluster and waits until all brokers have registered.
     ///
-    /// @param extraProperties lines of `server.properties`
+    /// @param extraProperties additional lines for `server.properties`
     KafkaSystemUnderTest(
             ChildProcessManager processes,
             int nodes,
@@ -49,7 +50,8 @@ final class KafkaSystemUnderTest implements SystemUnderTest {
                 () -> {
                     if (!this.nodes.areAlive()) {
                         throw new ComparisonException(
-                                "a Kafka node ended: see server.log, --dir DIR --keep keeps it");
+                                "a Kafka node has exited: see server.log, which --dir DIR --keep"
+                                        + " preserves");
                     }
                     return get(() -> admin.describeCluster().nodes().get()).size() == nodes;
                 });
@@ -70,7 +72,7 @@ final class KafkaSystemUnderTest implements SystemUnderTest {
                                 + " "
                                 + String.join(" ", KafkaBenchmarkCluster.JVM_OPTIONS),
                         clients.client() == KafkaClientLauncher.ClientKind.SAME
-                                ? "own, they do what weir bench does"
+                                ? "equivalent to weir bench"
                                 : "Kafka's ProducerPerformance and ConsumerPerformance");
     }
 
@@ -106,7 +108,7 @@ final class KafkaSystemUnderTest implements SystemUnderTest {
                                                     && partition.isr().size()
                                                             == partition.replicas().size());
         } catch (ComparisonException e) {
-            return false; // not known to every node yet
+            return false; // the topic has not propagated to every node yet
         }
     }
 
@@ -163,7 +165,7 @@ final class KafkaSystemUnderTest implements SystemUnderTest {
         return get(() -> admin.describeTopics(List.of(topic)).topicNameValues().get(topic).get());
     }
 
-    /// A call of Kafka's that may fail.
+    /// A blocking call to Kafka's admin client.
     private interface AdminCall<T> {
         T get() throws ExecutionException, InterruptedException;
     }
@@ -172,7 +174,7 @@ final class KafkaSystemUnderTest implements SystemUnderTest {
         try {
             return call.get();
         } catch (ExecutionException e) {
-            throw new ComparisonException("Kafka refused: " + e.getCause(), e);
+            throw new ComparisonException("a Kafka admin request failed: " + e.getCause(), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new ComparisonException("interrupted", e);

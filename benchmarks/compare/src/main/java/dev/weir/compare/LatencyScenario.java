@@ -12,18 +12,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 
-/// `run latency`: from when a record was due to when it was consumed.
+/// The `run latency` benchmark, which measures end-to-end latency from a record's scheduled send
+/// time until it is consumed.
 @Command(
         name = "latency",
         mixinStandardHelpOptions = true,
         description = {
-            "From when a record was due to be sent until it was consumed, in one process with one"
-                    + " clock: acks=all, three replicas, no linger. Each run is a new client"
-                    + " process with a warm-up of its own.",
-            "one-in-flight: the next record is due when the one before it was consumed; one"
+            "Measures the time from a record's scheduled send time until it is consumed, in one"
+                + " process with one clock, using acks=all, three replicas and no linger. Each run"
+                + " starts a new client process with its own warm-up.",
+            "one-in-flight: each record is sent when the previous one has been consumed, to one"
                     + " partition.",
-            "rate-N: N records a second whatever happens, so that a stall is counted for every"
-                    + " record that it delayed; six partitions in turn."
+            "rate-N: N records are scheduled per second, round-robin over six partitions, so that a"
+                    + " stall counts for every record that it delays."
         },
         footer = {
             "",
@@ -51,27 +52,26 @@ final class LatencyScenario implements Callable<Integer> {
             names = "--mode",
             required = true,
             paramLabel = "one-in-flight|rate-N",
-            description = "See above.")
+            description = "The send schedule, as described above.")
     private String mode = "";
 
     @Option(
             names = "--warm-up-seconds",
             paramLabel = "S",
             defaultValue = "25",
-            description = "Of each client process. Default: ${DEFAULT-VALUE}.")
+            description = "The warm-up time of each client process. Default: ${DEFAULT-VALUE}.")
     private long warmUpSeconds;
 
     @Option(
             names = "--seconds",
             paramLabel = "S",
             defaultValue = "12",
-            description = "That count, of each run. Default: ${DEFAULT-VALUE}.")
+            description = "The measured time of each run. Default: ${DEFAULT-VALUE}.")
     private long seconds;
 
     @Option(
             names = "--group",
-            description =
-                    "The consumers are members of a consumer group, and commit by themselves.")
+            description = "Consume as a member of a consumer group, with auto-commit.")
     private boolean useGroup;
 
     @Override
@@ -141,19 +141,19 @@ final class LatencyScenario implements Callable<Integer> {
                 return rate;
             }
         } catch (NumberFormatException e) {
-            // said below
+            // Reported below.
         }
         throw new ComparisonException("--mode %s: use one-in-flight or rate-1000".formatted(mode));
     }
 
-    /// Every record that was sent came: the clients see to that. Here: that none was left out of
-    /// the window.
+    /// Checks that the measured window contains the expected number of records. The clients already
+    /// verify that every record sent was received.
     private static void check(
             SystemUnderTest system, SystemUnderTest.LatencyResult latencyResult, long expected) {
         var missing = Math.abs(latencyResult.records() - expected);
         if (latencyResult.records() == 0 || expected > 0 && missing > 1) {
             throw new ComparisonException(
-                    "%s: %d records were timed and %d were due: no figure is worth much"
+                    "%s: %d records were timed but %d were scheduled, so the results are invalid"
                             .formatted(system.name(), latencyResult.records(), expected));
         }
     }

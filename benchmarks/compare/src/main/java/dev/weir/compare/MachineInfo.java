@@ -8,14 +8,14 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/// What the figures were taken on.
+/// Describes the machine on which a benchmark runs: CPU, memory, kernel, file system and JVM.
 final class MachineInfo {
 
     private MachineInfo() {}
 
-    /// For the JSON line.
+    /// Returns the description for the JSON result.
     ///
-    /// @param directory where the data is
+    /// @param directory the data directory, whose file system is reported
     static Map<String, Object> describe(Path directory) {
         try {
             var info = new LinkedHashMap<String, Object>();

@@ -9,13 +9,13 @@ import picocli.CommandLine.Option;
 
 import java.util.concurrent.Callable;
 
-/// `run produce`: one producer, as fast as it goes.
+/// The `run produce` benchmark, which measures the maximum throughput of one producer.
 @Command(
         name = "produce",
         mixinStandardHelpOptions = true,
         description =
-                "One idempotent producer as fast as it goes: acks=all, three replicas,"
-                        + " min.insync.replicas 2, linger 5 ms, batches of 256 KiB, no"
+                "Measures the maximum throughput of one idempotent producer: acks=all, three"
+                        + " replicas, min.insync.replicas=2, 5 ms linger, 256 KiB batches, no"
                         + " compression.",
         footer = {
             "",
@@ -23,7 +23,8 @@ import java.util.concurrent.Callable;
             "  benchmarks/compare/run produce",
             "  benchmarks/compare/run produce --record-size 100 --kafka-client perf-tool",
             "  benchmarks/compare/run produce --durability fsync",
-            "  benchmarks/compare/run produce --warm-gb 0.1 --runs 1 --records 50000      a try"
+            "  benchmarks/compare/run produce --warm-gb 0.1 --runs 1 --records 50000      a quick"
+                    + " test"
         })
 final class ProduceScenario implements Callable<Integer> {
 
@@ -35,14 +36,14 @@ final class ProduceScenario implements Callable<Integer> {
             names = "--partitions",
             paramLabel = "N",
             defaultValue = "6",
-            description = "Default: ${DEFAULT-VALUE}.")
+            description = "The number of partitions. Default: ${DEFAULT-VALUE}.")
     private int partitions;
 
     @Option(
             names = "--records",
             paramLabel = "N",
             defaultValue = "0",
-            description = "Of a run. Default: 1.5 GB.")
+            description = "The number of records per run. Default: 1.5 GB of records.")
     private long records;
 
     @Override

@@ -3,19 +3,21 @@ package dev.weir.compare;
 
 import java.util.List;
 
-/// A cluster that runs, and the clients that load it. One thread.
+/// A running Weir or Kafka cluster that is being benchmarked, together with the clients that
+/// generate its load. Not thread-safe.
 interface SystemUnderTest {
 
-    /// A topic to make.
+    /// The specification of a topic to create.
     ///
-    /// @param replicas how many copies, at least `minInSync` of them acknowledge
-    /// @param isFsync whether an acknowledged record is on stable storage
+    /// @param replicas the replication factor
+    /// @param minInSync the value of `min.insync.replicas`
+    /// @param isFsync whether records are on stable storage when they are acknowledged
     record TopicSpec(String name, int partitions, int replicas, int minInSync, boolean isFsync) {}
 
-    /// A load as fast as it goes.
+    /// A workload that runs as fast as possible.
     ///
-    /// @param recordSize bytes of a record's value
-    /// @param group of which the consumer is the only member; empty: none
+    /// @param recordSize the size of each record value in bytes
+    /// @param group the group of which the consumer is the only member, or empty for none
     record ThroughputWorkload(String topic, int recordSize, long records, String group) {
         ThroughputWorkload(String topic, int recordSize, long records) {
             this(topic, recordSize, records, "");
@@ -30,11 +32,11 @@ interface SystemUnderTest {
         }
     }
 
-    /// A load of which each record's way is timed, from when it was due to when it was consumed.
+    /// A workload that times each record from its scheduled send time until it is consumed.
     ///
-    /// @param rate records a second, when not one in flight
-    /// @param warmUpSeconds before `seconds` that count
-    /// @param group of which the consumer is the only member; empty: none
+    /// @param rate records per second; ignored if `isOneInFlight`
+    /// @param warmUpSeconds the unmeasured time before the measured `seconds`
+    /// @param group the group of which the consumer is the only member, or empty for none
     record LatencyWorkload(
             String topic,
             int partitions,
@@ -45,50 +47,50 @@ interface SystemUnderTest {
             long seconds,
             String group) {}
 
-    /// What a client process that ran to its end did.
+    /// The result of a completed throughput client process.
     ///
-    /// @param records acknowledged or consumed
-    /// @param recordsPerSecond while it worked, its own start excluded
-    /// @param cpuSeconds of its whole life
+    /// @param records the number of records acknowledged or consumed
+    /// @param recordsPerSecond the throughput, excluding process startup
+    /// @param cpuSeconds the total CPU time of the process
     record ThroughputResult(long records, double recordsPerSecond, double cpuSeconds) {}
 
-    /// What a timed client measured, in milliseconds.
+    /// The latencies that a client measured, in milliseconds.
     ///
-    /// @param records that were timed
+    /// @param records the number of records timed
     record LatencyResult(long records, double p50Ms, double p99Ms, double p999Ms, double maxMs) {}
 
-    /// One word, in the table and in file names.
+    /// Returns a one-word name for tables and file names.
     String name();
 
-    /// What runs, with version and JVM options, for whoever reads the figures later.
+    /// Describes the software, with its version and JVM options, for the report.
     String describe();
 
-    /// The nodes' processes.
+    /// Returns the process ids of the nodes.
     List<Long> nodePids();
 
-    /// Comes back when every partition has a leader and a full in-sync set.
+    /// Creates a topic and waits until every partition has a leader and a complete ISR.
     void createTopic(TopicSpec topic);
 
-    /// Comes back when its files are gone.
+    /// Deletes a topic and waits until its files are removed.
     void deleteTopic(String topic);
 
-    /// Committed records of all partitions, asked of the leaders now.
+    /// Queries the leaders for the total number of committed records in a topic.
     long storedRecords(String topic);
 
     /// Runs a producer process.
     ThroughputResult produce(ThroughputWorkload load);
 
-    /// Runs a consumer process, from the beginning, records decoded.
+    /// Runs a consumer process that reads from the beginning and decodes every record.
     ThroughputResult consume(ThroughputWorkload load);
 
-    /// Where its clients connect.
+    /// Returns the bootstrap addresses.
     String bootstrap();
 
-    /// Kills the process that leads a topic's first partition.
+    /// Kills the leader of a topic's first partition.
     ///
-    /// @return starts it again, and comes back when all replicas are in sync
+    /// @return an action that restarts the node and waits until all replicas are in sync
     Runnable killLeader(String topic);
 
-    /// Runs a process that produces and consumes.
+    /// Runs a process that produces and consumes, and returns the measured latencies.
     LatencyResult latency(LatencyWorkload load);
 }

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/// Waits for what another process does. Bounded.
+/// Helpers that poll, with a timeout, for a condition that another process brings about.
 final class WaitUtils {
 
     private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(120);
@@ -18,14 +18,16 @@ final class WaitUtils {
 
     private WaitUtils() {}
 
-    /// @param description a fact, for the message
-    /// @throws ComparisonException it did not become true in two minutes
+    /// Waits until `condition` is true.
+    ///
+    /// @param description the condition, for the error message
+    /// @throws ComparisonException if it is not true within two minutes
     static void until(String description, BooleanSupplier condition) {
         var startNs = System.nanoTime();
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - startNs > TIMEOUT_NS) {
                 throw new ComparisonException(
-                        "not after %d s: %s: see the nodes' logs, --keep keeps them"
+                        "timed out after %d s waiting for the condition '%s': see the nodes' logs, which --keep preserves"
                                 .formatted(
                                         TimeUnit.NANOSECONDS.toSeconds(TIMEOUT_NS), description));
             }
@@ -33,14 +35,14 @@ final class WaitUtils {
         }
     }
 
-    /// Waits until a deleted topic has no directory any more.
+    /// Waits until none of `directories` has an entry whose name starts with `prefix`.
     static void untilFilesDeleted(List<Path> directories, String prefix) {
         until(
                 "the files of " + prefix + "* deleted",
                 () -> directories.stream().noneMatch(directory -> hasFile(directory, prefix)));
     }
 
-    /// Lets what a run left behind come to rest.
+    /// Sleeps so that background activity from the previous run can finish.
     static void settle(long ms) {
         try {
             TimeUnit.MILLISECONDS.sleep(ms);

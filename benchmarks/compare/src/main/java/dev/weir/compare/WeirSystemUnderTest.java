@@ -19,10 +19,11 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
-/// Weir, through its command line alone: `weir dev` and `weir bench`.
+/// Weir as a benchmark target, controlled only through its command line: `weir dev` runs the
+/// cluster and `weir bench` generates the load.
 final class WeirSystemUnderTest implements SystemUnderTest {
 
-    /// As the figures call the build that is measured.
+    /// The name of the measured build in the results.
     static final String NAME = "weir";
 
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -38,11 +39,11 @@ final class WeirSystemUnderTest implements SystemUnderTest {
     private final Map<String, String> topicIds = new HashMap<>();
     private @Nullable KafkaClientLauncher kafka;
 
-    /// Starts a cluster of processes and waits until it serves.
+    /// Starts a cluster and waits until it is ready.
     ///
-    /// @param binary the one file
-    /// @param directory of its data; its last name is the product's in the figures
-    /// @param extraEnvironment what all its processes get besides this process's own
+    /// @param binary the path of the `weir` binary
+    /// @param extraEnvironment additional environment variables for all of its processes
+    /// @param directory the data directory; its last component is the system's name in the results
     WeirSystemUnderTest(
             ChildProcessManager processes,
             String binary,
@@ -52,7 +53,7 @@ final class WeirSystemUnderTest implements SystemUnderTest {
         this.processes = processes;
         this.name = directory.getFileName().toString();
         this.binary = binary;
-        // Unpacks itself too, if it has not yet.
+        // This also unpacks the binary on first use.
         this.version =
                 String.join(
                         ", ",
@@ -82,8 +83,8 @@ final class WeirSystemUnderTest implements SystemUnderTest {
         environment.put("WEIR_BOOTSTRAP", ready.get("bootstrap").asText());
     }
 
-    /// Builds Weir if a source is newer, and starts the file that was built: not the script, which
-    /// looks at all sources at every start.
+    /// Rebuilds Weir if the sources have changed and starts the resulting binary. It avoids the
+    /// `weir` wrapper script, which scans all sources on every invocation.
     static WeirSystemUnderTest buildAndStart(
             ChildProcessManager processes, int nodes, Path directory) {
         var root = Path.of(System.getProperty("weir.root", ".")).toAbsolutePath();
@@ -98,7 +99,7 @@ final class WeirSystemUnderTest implements SystemUnderTest {
                 directory);
     }
 
-    /// From now on Kafka's clients load it.
+    /// Switches this system to Kafka's clients for all later workloads.
     WeirSystemUnderTest withKafkaClients(KafkaClientLauncher.ClientKind client) {
         kafka = new KafkaClientLauncher(processes, environment.get("WEIR_BOOTSTRAP"), client);
         return this;
@@ -242,10 +243,7 @@ final class WeirSystemUnderTest implements SystemUnderTest {
                 latency.get("max").asDouble());
     }
 
-    /// Runs `weir bench` on a load.
-    ///
-    /// @param extraOptions options
-    /// @return its last line, and its CPU
+    /// Runs `weir bench` with a workload and returns its output and CPU time.
     ChildProcessManager.ProcessResult bench(
             String subcommand, ThroughputWorkload load, String... extraOptions) {
         var arguments = new ArrayList<>(List.of("bench", subcommand, "--topic", load.topic()));
@@ -259,8 +257,7 @@ final class WeirSystemUnderTest implements SystemUnderTest {
         try {
             return JSON.readTree(line);
         } catch (JsonProcessingException e) {
-            throw new ComparisonException(
-                    "this is not the JSON line that was expected: " + line, e);
+            throw new ComparisonException("expected a JSON line, but got: " + line, e);
         }
     }
 
@@ -300,7 +297,7 @@ final class WeirSystemUnderTest implements SystemUnderTest {
         return StreamSupport.stream(array.spliterator(), false);
     }
 
-    /// A topic id as the names of directories have it.
+    /// Formats a topic id with dashes, as in directory names.
     private static String dashed(String id) {
         return id.contains("-")
                 ? id

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/// Runs Weir and Apache Kafka in turn on the same work, or Weir beside what the machine can do at
-/// best, and prints medians, ranges and ratios. `run` in the directory above starts it;
-/// docs/performance.md says how it measures.
+/// A benchmark harness that runs the same workload alternately on Weir and Apache Kafka, or on Weir
+/// and a minimal baseline server, and prints medians, ranges and ratios.
+///
+/// Each scenario is a subcommand that opens a [BenchmarkSession] and starts the clusters
+/// ([SystemUnderTest]). [AlternatingRunner] runs them in turn and returns a `ComparisonResult`.
+/// Start the harness with `benchmarks/compare/run`; docs/reference/performance.md describes the
+/// method.
 @NullMarked
 package dev.weir.compare;
 

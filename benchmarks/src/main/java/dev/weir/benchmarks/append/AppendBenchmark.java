@@ -16,17 +16,17 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/// Runs cells one after another, each in a process of its own, and prints a line for each: the
-/// median of its rounds in each column.
+/// Benchmarks log appends for each combination of write strategy, batch size and background load,
+/// and prints a table of the medians over all rounds.
 ///
-/// A cell appends through the real log engine, which has nothing but its disk exchanged. Every 10
-/// ms the JVM is brought to a safepoint; how long its threads took to get there is read from its
-/// log.
+/// Each trial runs in its own process and uses the real log engine with only its disk layer
+/// replaced. The JVM is forced to a safepoint periodically (`GuaranteedSafepointInterval=5`), and
+/// the time to reach it is read from the JVM's log.
 public final class AppendBenchmark {
 
     private static final Map<String, String> DEFAULTS =
             Map.of(
-                    "--ways", "zeros-channel-2,unsynced-channel-2,allocated-channel-2",
+                    "--strategies", "zeros-channel-2,unsynced-channel-2,allocated-channel-2",
                     "--batch", "16384,262144",
                     "--logs", "8",
                     "--rate", "300",
@@ -37,18 +37,20 @@ public final class AppendBenchmark {
 
     private static final String USAGE =
             """
-            AppendBenchmark --dir D [--OPTION VALUE]..., commas between several of --ways, --batch, --load
-              --dir     where the logs are made: in the file system that is measured
-              --ways    space-writing-MiB: space is zeros, unsynced, allocated, hole or none;
-                        writing is channel or mapped; MiB is the largest step of space
-              --batch   bytes of a batch
-              --logs    how many logs are appended to in turn
-              --rate    MB/s into all of them; 0 for as fast as it goes
-              --load    none, durable (another log, each append flushed), writeback (of the heads,
-                        50 times a second), both
-              --mb      MB that count, at most 6 s of the rate
-              --warm    MB before them, at most 2 s of the rate
-              --rounds  of all ways
+            AppendBenchmark --dir D [--OPTION VALUE]...; --strategies, --batch and --load take comma-separated lists
+              --dir     the directory for the logs, on the file system to measure
+              --strategies
+                        write strategies as PREALLOCATION-METHOD-MiB: PREALLOCATION is zeros, unsynced,
+                        allocated, hole or none; METHOD is channel or mapped; MiB is the largest
+                        preallocation step
+              --batch   the batch size in bytes
+              --logs    the number of logs, appended to round-robin
+              --rate    the total rate in MB/s; 0 for unlimited
+              --load    the background load: none, durable (another log, flushed after each append),
+                        writeback (of the active segments, 50 times per second) or both
+              --mb      the measured volume in MB, at most 6 s at the rate
+              --warm    the warm-up volume in MB, at most 2 s at the rate
+              --rounds  the number of times to run each strategy
             """;
 
     private static final List<String> COLUMNS =
@@ -59,7 +61,7 @@ public final class AppendBenchmark {
                     "flushes",
                     "follower",
                     "kernel",
-                    "times to disk",
+                    "write amplification",
                     "GB/s",
                     "append us p50",
                     "p99",
@@ -79,7 +81,7 @@ public final class AppendBenchmark {
         this.options = options;
     }
 
-    /// Without arguments it says which there are.
+    /// Runs the benchmark, or prints the usage if `--dir` is missing.
     public static void main(String[] arguments) throws IOException, InterruptedException {
         var options = new HashMap<>(DEFAULTS);
         for (var i = 0; i + 1 < arguments.length; i += 2) {
@@ -101,13 +103,13 @@ public final class AppendBenchmark {
     }
 
     private void run() throws IOException, InterruptedException {
-        System.out.println("| way | batch B | load | " + String.join(" | ", COLUMNS) + " |");
+        System.out.println("| strategy | batch B | load | " + String.join(" | ", COLUMNS) + " |");
         System.out.println("|---|---:|---|" + "---:|".repeat(COLUMNS.size()));
         for (var batch : option("--batch").split(",", -1)) {
             for (var load : option("--load").split(",", -1)) {
                 var rounds = new LinkedHashMap<String, List<double[]>>();
                 for (var i = 0; i < Integer.parseInt(option("--rounds")); i++) {
-                    for (var strategy : option("--ways").split(",", -1)) {
+                    for (var strategy : option("--strategies").split(",", -1)) {
                         rounds.computeIfAbsent(strategy, _ -> new ArrayList<>())
                                 .add(runTrial(strategy, batch, load));
                     }
@@ -146,7 +148,8 @@ public final class AppendBenchmark {
                             .start();
             var line = new String(process.getInputStream().readAllBytes()).strip();
             if (process.waitFor() != 0) {
-                throw new IOException("a cell ended with " + process.exitValue() + ": " + line);
+                throw new IOException(
+                        "a trial exited with code " + process.exitValue() + ": " + line);
             }
             var measurements = line + timeToSafepoint(safepoints);
             return Arrays.stream(measurements.split(" ", -1))

@@ -13,6 +13,8 @@ import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.RealDisk;
+import dev.weir.record.Compression;
+import dev.weir.record.RecordBatchBuilder;
 
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +25,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -30,10 +33,11 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// One measurement, in a process of its own: logs that are appended to in turn as topics of
-/// durability `replicated` are, flushed four times a second, and read by one follower.
+/// One measurement of the append benchmark, run in its own process. It appends round-robin to
+/// several logs as topics with `durability=replicated` do, flushes them four times per second, and
+/// reads them with one simulated follower.
 ///
-/// **Threading:** the main thread is the writer of all logs.
+/// The main thread is the only writer of the measured logs.
 final class AppendTrial {
 
     private static final int SEGMENT_BYTES = 256 << 20;
@@ -54,14 +58,16 @@ final class AppendTrial {
     private final List<LogState> logs = new ArrayList<>();
     private volatile boolean stopped;
 
-    /// @param directory empty; emptied again by the caller
-    /// @param logs how many are appended to in turn
-    /// @param batchBytes of one append, at most
-    /// @param ratePerSecond bytes into all logs; 0 for as fast as it goes
-    /// @param warmBytes appended before it counts
-    /// @param bytes that count
-    /// @param durable whether another log of the disk is flushed after each of its appends
-    /// @param writeback whether the kernel writes the heads back all the time
+    /// The parameters of a trial.
+    ///
+    /// @param directory an empty directory, which the caller cleans up
+    /// @param logs the number of logs
+    /// @param batchBytes the maximum size of one append
+    /// @param ratePerSecond the total bytes per second over all logs; 0 for unlimited
+    /// @param warmBytes the bytes to append before measuring
+    /// @param bytes the bytes to append while measuring
+    /// @param durable whether another log on the same disk is flushed after each of its appends
+    /// @param writeback whether writeback of the active segments is triggered continuously
     record Parameters(
             Path directory,
             WriteStrategy strategy,
@@ -73,7 +79,7 @@ final class AppendTrial {
             boolean durable,
             boolean writeback) {}
 
-    /// One of the logs, and its flush.
+    /// One log and the state of its flush and its follower.
     private static final class LogState {
 
         private final PartitionLog log;
@@ -93,8 +99,9 @@ final class AppendTrial {
         this.disk = new WriteStrategyDisk(parameters.strategy(), SEGMENT_BYTES + (64L << 20));
     }
 
-    /// Directory, way, logs, batch bytes, bytes a second, bytes to warm up, bytes, and of `durable`
-    /// and `writeback` what is wanted.
+    /// Runs a trial. The arguments are the directory, write strategy, number of logs, batch size,
+    /// bytes per second, warm-up bytes and measured bytes, optionally followed by `durable` and
+    /// `writeback`.
     public static void main(String[] arguments) throws Exception {
         var loads = List.of(arguments).subList(7, arguments.length);
         var parameters =
@@ -110,7 +117,7 @@ final class AppendTrial {
                         loads.contains("writeback"));
         System.out.println(new AppendTrial(parameters).run());
         System.out.flush();
-        Runtime.getRuntime().halt(0); // Nobody needs the rest flushed.
+        Runtime.getRuntime().halt(0); // The remaining data need not be flushed.
     }
 
     private String run() throws Exception {
@@ -177,8 +184,10 @@ final class AppendTrial {
                 0);
     }
 
-    /// @param durationsNs receives the time of each append in nanoseconds
-    /// @return how many were appended
+    /// Appends batches up to a total of `bytes`.
+    ///
+    /// @param durationsNs receives the duration of each append in nanoseconds
+    /// @return the number of batches appended
     private int append(long bytes, int[] durationsNs) throws Exception {
         var batch = BenchmarkBatchFactory.withMaxBytes(parameters.batchBytes());
         var startNs = System.nanoTime();
@@ -206,7 +215,8 @@ final class AppendTrial {
             for (var remainingNs = dueNs - System.nanoTime();
                     remainingNs > 0;
                     remainingNs = dueNs - System.nanoTime()) {
-                // A turn has what came in a millisecond or so.
+                // Sleep at least 1 ms, because a partition's mailbox processes about that much
+                // traffic per run.
                 LockSupport.parkNanos(Math.max(1_000_000, (long) remainingNs));
             }
         }
@@ -278,6 +288,33 @@ final class AppendTrial {
                 }
             }
             LockSupport.parkNanos(20_000_000);
+        }
+    }
+
+    /// Builds the record batches that the append benchmark writes.
+    private static final class BenchmarkBatchFactory {
+
+        private static final int RECORD_BYTES = 1024;
+        private static final long TIMESTAMP_MS = 1_700_000_000_000L;
+
+        private BenchmarkBatchFactory() {}
+
+        /// Returns a batch of at most `maxBytes`, filled with 1 KiB records and then with smaller
+        /// ones.
+        static ByteBuffer withMaxBytes(int maxBytes) {
+            var random = new Random(1);
+            var builder = new RecordBatchBuilder(Compression.NONE, maxBytes);
+            for (var valueBytes = Math.min(maxBytes, RECORD_BYTES);
+                    valueBytes > 0;
+                    valueBytes /= 2) {
+                var value = new byte[valueBytes];
+                random.nextBytes(value);
+                while (builder.tryAppend(TIMESTAMP_MS, (byte[]) null, value, List.of())) {
+                    // Append until no more records of this size fit.
+                }
+            }
+            var built = builder.build();
+            return ByteBuffer.allocateDirect(built.remaining()).put(built).flip();
         }
     }
 }

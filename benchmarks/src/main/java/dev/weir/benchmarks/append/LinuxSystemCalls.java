@@ -10,9 +10,10 @@ import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 import java.nio.file.Path;
 
-/// The calls of Linux x86-64 that Java has no method for.
+/// Bindings for the Linux x86-64 system calls that the append benchmark needs and Java does not
+/// expose.
 ///
-/// **Failure:** each throws an `IOException` that names the call; the reason is lost.
+/// A failed call throws an `IOException` that names the call; `errno` is not captured.
 final class LinuxSystemCalls {
 
     private static final Linker LINKER = Linker.nativeLinker();
@@ -103,7 +104,7 @@ final class LinuxSystemCalls {
         return result;
     }
 
-    /// A descriptor of its own for a file that exists.
+    /// Opens an existing file for reading and writing, and returns a new descriptor.
     static int open(Path file) throws IOException {
         try (var arena = Arena.ofConfined()) {
             var name = arena.allocateFrom(file.toString());
@@ -115,18 +116,19 @@ final class LinuxSystemCalls {
         checked("close", () -> (int) CLOSE.invokeExact(descriptor));
     }
 
-    /// Blocks for a range, and with them the file's size. Read as zeros, unwritten for the file
-    /// system.
+    /// Allocates blocks for a range, extending the file if necessary. The file system marks them as
+    /// unwritten, and they read as zeros.
     static void fallocate(int descriptor, long from, long bytes) throws IOException {
         checked("fallocate", () -> (int) FALLOCATE.invokeExact(descriptor, 0, from, bytes));
     }
 
-    /// Sets the size; what is new is a hole.
+    /// Sets the file size. Any added range is a hole.
     static void resize(int descriptor, long bytes) throws IOException {
         checked("ftruncate", () -> (int) FTRUNCATE.invokeExact(descriptor, bytes));
     }
 
-    /// Maps for writing, shared; may reach above the end of the file, where no access may go.
+    /// Creates a shared, writable mapping. It may extend beyond the end of the file, but that part
+    /// must not be accessed.
     static MemorySegment map(int descriptor, long bytes) throws IOException {
         var address =
                 checked(
@@ -149,7 +151,7 @@ final class LinuxSystemCalls {
         checked("munmap", () -> (int) MUNMAP.invokeExact(address, bytes));
     }
 
-    /// Makes pages present and writable, as a store to each would.
+    /// Prefaults pages for writing (`MADV_POPULATE_WRITE`).
     static void populate(MemorySegment mapped, long from, long to) throws IOException {
         var address = mapped.address() + from;
         checked(
@@ -157,7 +159,7 @@ final class LinuxSystemCalls {
                 () -> (int) MADVISE.invokeExact(address, to - from, ADVICE_POPULATE_WRITE));
     }
 
-    /// Starts the writeback of all dirty pages of a file, as the kernel's own flusher does.
+    /// Starts writeback of all dirty pages of a file, as the kernel's flusher does.
     static void startWriteback(int descriptor) throws IOException {
         checked(
                 "sync_file_range",

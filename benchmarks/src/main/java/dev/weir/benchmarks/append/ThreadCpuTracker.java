@@ -12,11 +12,12 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadFactory;
 
-/// The threads of a cell by what they do, and the CPU that each kind used. What the JVM itself
-/// used, to compile and to collect, does not count.
+/// Measures the CPU time of an append benchmark trial's threads, grouped by role. JIT compilation
+/// and garbage collection are excluded.
 final class ThreadCpuTracker {
 
-    /// What a thread does. [#KERNEL] are the kernel's own threads, whoever they worked for.
+    /// The role of a thread. [#KERNEL] covers all kernel threads, including their work for other
+    /// processes.
     enum Kind {
         WRITE,
         PREPARE,
@@ -46,8 +47,10 @@ final class ThreadCpuTracker {
         };
     }
 
-    /// @param ns CPU of each kind
-    /// @param writtenBytes to all disks of the machine, whoever wrote
+    /// A snapshot of resource usage.
+    ///
+    /// @param ns the CPU time of each role
+    /// @param writtenBytes the bytes written to all disks of the machine by any process
     record Usage(Map<Kind, Long> ns, long writtenBytes) {
 
         Usage since(Usage before) {
@@ -56,8 +59,8 @@ final class ThreadCpuTracker {
             return new Usage(difference, writtenBytes - before.writtenBytes);
         }
 
-        /// Sum of the process's, then writer, preparation, flush, follower, kernel, in seconds a
-        /// GB; and how often each byte was written to a disk.
+        /// Formats the CPU seconds per GB (process total, writer, preallocation, flush, follower,
+        /// kernel), followed by the write amplification.
         String perByte(double bytes) {
             var processNs =
                     ns.get(Kind.WRITE)
@@ -76,7 +79,7 @@ final class ThreadCpuTracker {
         }
     }
 
-    /// Used until now.
+    /// Returns the usage so far.
     Usage usage() {
         var beans = ManagementFactory.getThreadMXBean();
         var sums = new EnumMap<Kind, Long>(Kind.class);
@@ -123,7 +126,7 @@ final class ThreadCpuTracker {
             var fields = line.substring(line.lastIndexOf(')') + 2).split(" ", -1);
             return fields[1].equals(KERNEL_PARENT) ? Long.parseLong(fields[12]) : 0;
         } catch (IOException e) {
-            return 0; // It ended meanwhile.
+            return 0; // The process has exited.
         }
     }
 }

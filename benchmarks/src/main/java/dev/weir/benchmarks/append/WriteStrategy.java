@@ -3,33 +3,35 @@ package dev.weir.benchmarks.append;
 
 import java.util.Locale;
 
-/// How bytes reach the page cache, and what lies ahead of the head when they do. The engine itself
-/// knows channels over zeros, synced and not.
+/// A way of writing to a log segment that the append benchmark measures: how space is preallocated,
+/// and whether data is written through a file channel or a memory mapping. The log engine itself
+/// supports only channel writes over zeros, synced or unsynced.
 ///
-/// @param preallocation ahead of the head
-/// @param mapped whether a batch is copied into a mapping that was populated ahead
-/// @param stepBytes largest step in which the space grows
+/// @param mapped whether batches are copied into a prefaulted mapping
+/// @param stepBytes the largest preallocation step
 record WriteStrategy(Preallocation preallocation, boolean mapped, int stepBytes) {
 
-    /// What lies ahead of the head.
+    /// How the space after the end of the active segment is preallocated.
     enum Preallocation {
-        /// Written zeros, synced: what topics of durability `fsync` have.
+        /// Zeros that are written and synced, as for topics with `durability=fsync`.
         ZEROS,
-        /// Written zeros, not synced: what topics of durability `replicated` have.
+        /// Zeros that are written but not synced, as for topics with `durability=replicated`.
         UNSYNCED,
-        /// Allocated blocks that the file system knows as never written.
+        /// Allocated blocks that the file system marks as unwritten.
         ALLOCATED,
-        /// A hole up to the file's size.
+        /// A hole (a sparse range) up to the file size.
         HOLE,
-        /// Nothing: each append grows the file.
+        /// No preallocation; each append extends the file.
         NONE
     }
 
-    /// As `zeros-channel-2`: space, way of writing, largest step in MiB.
+    /// Parses a name such as `zeros-channel-2`: the preallocation, the write method, and the
+    /// largest step in MiB.
     static WriteStrategy parse(String text) {
         var parts = text.split("-", -1);
         if (parts.length != 3) {
-            throw new IllegalArgumentException("not space-writing-MiB: " + text);
+            throw new IllegalArgumentException(
+                    "invalid write strategy, expected PREALLOCATION-METHOD-MiB: " + text);
         }
         return new WriteStrategy(
                 Preallocation.valueOf(parts[0].toUpperCase(Locale.ROOT)),

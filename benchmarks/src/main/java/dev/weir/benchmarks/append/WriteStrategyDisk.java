@@ -18,7 +18,8 @@ import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.LongAdder;
 
-/// The real disk, but for how a log's space is made and filled.
+/// A [Disk] for the append benchmark that delegates to the real disk but preallocates and writes
+/// segment files according to a [WriteStrategy].
 final class WriteStrategyDisk implements Disk {
 
     private static final long PAGE = 4096;
@@ -30,23 +31,25 @@ final class WriteStrategyDisk implements Disk {
     private final LongAdder mappedWrites = new LongAdder();
     private final List<Integer> descriptors = new CopyOnWriteArrayList<>();
 
-    /// @param maxMappedBytes no file grows larger
+    /// Creates the disk.
+    ///
+    /// @param maxMappedBytes the size of each mapping; no file may grow larger
     WriteStrategyDisk(WriteStrategy strategy, long maxMappedBytes) {
         this.strategy = strategy;
         this.maxMappedBytes = maxMappedBytes;
     }
 
-    /// Bytes that were copied into mappings.
+    /// Returns the number of bytes written through mappings.
     long mappedWriteBytes() {
         return mappedWrites.sum();
     }
 
-    /// Bytes that were written where space had been prepared.
+    /// Returns the number of bytes written into preallocated space.
     long preparedBytes() {
         return prepared.sum();
     }
 
-    /// Descriptors of all log files that were ever made. They stay open.
+    /// Returns the descriptors of all segment files created so far. They are never closed.
     List<Integer> descriptors() {
         return descriptors;
     }
@@ -154,7 +157,9 @@ final class WriteStrategyDisk implements Disk {
                     case ALLOCATED ->
                             LinuxSystemCalls.fallocate(descriptor, fromBytes, toBytes - fromBytes);
                     case HOLE -> LinuxSystemCalls.resize(descriptor, toBytes);
-                    case NONE -> throw new IllegalStateException("without a budget");
+                    case NONE ->
+                            throw new IllegalStateException(
+                                    "preallocation was requested although it is disabled");
                 }
                 var mapped = memory;
                 if (mapped != null) {

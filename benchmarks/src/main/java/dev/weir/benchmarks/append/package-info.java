@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-/// What an append to a partition's log costs, by the way in which the bytes reach the page cache
-/// and by what lies ahead of the head.
+/// Benchmarks the cost of appending to a partition's log for different write methods (file channel
+/// or memory mapping) and different ways of preallocating the active segment.
 ///
-/// After `./mvnw -q -DskipTests package`: `java --enable-native-access=ALL-UNNAMED -cp
-/// 'benchmarks/target/classes:broker-node/target/lib/*'
-/// dev.weir.benchmarks.append.AppendBenchmark`, which says what it can be asked. Nothing here is
-/// asserted: figures go where they are read side by side.
+/// [AppendBenchmark] runs one [AppendTrial] process for each [WriteStrategy], which
+/// [WriteStrategyDisk] implements. The benchmark asserts nothing; its results are meant to be
+/// compared side by side.
+///
+/// After `./mvnw -q -DskipTests package`, run `java --enable-native-access=ALL-UNNAMED -cp
+/// 'benchmarks/target/classes:broker-node/target/lib/*' dev.weir.benchmarks.append.AppendBenchmark`
+/// to list the options.
 @NullMarked
 package dev.weir.benchmarks.append;
 

@@ -3,14 +3,14 @@ package dev.weir.compare.metrics;
 
 import java.util.Locale;
 
-/// One thing that every run measures.
+/// A quantity that every run of a benchmark measures, such as throughput or p99 latency.
 ///
-/// @param name its key in the JSON line, with the unit as its end
-/// @param label what a person reads, with the unit
-/// @param decimals shown in the table; the JSON line has all
+/// @param name the key in the JSON result, ending in the unit
+/// @param label the name in tables, including the unit
+/// @param decimals the number of decimals in tables; JSON has full precision
 public record BenchmarkMetric(String name, String label, int decimals) {
 
-    /// A value as the table shows it.
+    /// Formats a value for a table.
     public String format(double value) {
         return String.format(Locale.ROOT, "%,." + decimals + "f", value);
     }

@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/// The runs of two contenders that took turns, and what they amount to: medians, ranges, and the
-/// ratio of the first to the second, of the medians and of each pair of neighbouring runs. One
-/// thread.
+/// Collects the paired benchmark runs of two systems and summarizes each metric: the median and
+/// range for each system, and the ratio of the first to the second, for the medians and for each
+/// pair. Not thread-safe.
 public final class ComparisonResult {
 
     private static final int RATIO_DECIMALS = 2;
@@ -20,45 +20,46 @@ public final class ComparisonResult {
     private final List<Map<BenchmarkMetric, Double>> firstRuns = new ArrayList<>();
     private final List<Map<BenchmarkMetric, Double>> secondRuns = new ArrayList<>();
 
-    /// Without runs yet.
+    /// Creates an empty result.
     ///
-    /// @param first whose figures are above the line of every ratio
-    /// @param metrics what each run measures, in the order of the table
+    /// @param first the name of the system in the numerator of the ratios
+    /// @param metrics the metrics of each run, in table order
     public ComparisonResult(String first, String second, List<BenchmarkMetric> metrics) {
         this.first = first;
         this.second = second;
         this.metrics = List.copyOf(metrics);
     }
 
-    /// Adds two runs that were next to each other.
+    /// Adds two consecutive runs, one of each system.
     ///
-    /// @throws IllegalArgumentException one lacks a figure
+    /// @throws IllegalArgumentException if a run lacks a metric
     public void addPair(
             Map<BenchmarkMetric, Double> firstRun, Map<BenchmarkMetric, Double> secondRun) {
         firstRuns.add(validatedCopy(first, firstRun));
         secondRuns.add(validatedCopy(second, secondRun));
     }
 
-    /// What the first contender's runs measured.
+    /// Returns the first system's values for a metric.
     ///
-    /// @throws IllegalArgumentException there are no runs
+    /// @throws IllegalArgumentException if there are no runs
     public MeasurementSeries firstSeries(BenchmarkMetric metric) {
         return series(firstRuns, metric);
     }
 
-    /// What the second contender's runs measured.
+    /// Returns the second system's values for a metric.
     ///
-    /// @throws IllegalArgumentException there are no runs
+    /// @throws IllegalArgumentException if there are no runs
     public MeasurementSeries secondSeries(BenchmarkMetric metric) {
         return series(secondRuns, metric);
     }
 
-    /// The first contender's median by the second's; infinite or not a number where that is 0.
+    /// Returns the first system's median divided by the second's. The result is infinite or NaN if
+    /// the second is 0.
     public double ratioOfMedians(BenchmarkMetric metric) {
         return firstSeries(metric).median() / secondSeries(metric).median();
     }
 
-    /// The ratio of each pair of runs, in their order.
+    /// Returns the ratio for each pair of runs, in run order.
     public MeasurementSeries ratiosByPair(BenchmarkMetric metric) {
         var ratios = new ArrayList<Double>();
         for (var i = 0; i < firstRuns.size(); i++) {
@@ -67,9 +68,9 @@ public final class ComparisonResult {
         return new MeasurementSeries(ratios);
     }
 
-    /// A row a figure; the columns are padded to fit.
+    /// Formats the summary as an aligned table with one row per metric.
     ///
-    /// @return lines without line ends
+    /// @return the lines, without line terminators
     public List<String> table() {
         var rows = new ArrayList<List<String>>();
         var ratio = first + "/" + second;
@@ -96,7 +97,7 @@ public final class ComparisonResult {
         return ResultTableFormatter.lines(rows);
     }
 
-    /// For a JSON line: each figure with both series and the ratios.
+    /// Returns each metric with both series and the ratios, for the JSON result.
     public Map<String, Object> toMap() {
         var map = new LinkedHashMap<String, Object>();
         for (var metric : metrics) {
@@ -136,5 +137,35 @@ public final class ComparisonResult {
 
     private static String ratio(double ratio) {
         return String.format(Locale.ROOT, "%." + RATIO_DECIMALS + "f", ratio);
+    }
+
+    /// Formats benchmark results as aligned text columns. The first column is left-aligned and the
+    /// others are right-aligned. Stateless.
+    private static final class ResultTableFormatter {
+
+        private static final String GAP = "   ";
+
+        private ResultTableFormatter() {}
+
+        /// Formats one line per row. All rows must have the same number of cells.
+        static List<String> lines(List<List<String>> rows) {
+            var widths = new int[rows.getFirst().size()];
+            for (var row : rows) {
+                for (var column = 0; column < widths.length; column++) {
+                    widths[column] = Math.max(widths[column], row.get(column).length());
+                }
+            }
+            var lines = new ArrayList<String>();
+            for (var row : rows) {
+                var line = new StringBuilder();
+                for (var column = 0; column < widths.length; column++) {
+                    var cell = row.get(column);
+                    var padding = " ".repeat(widths[column] - cell.length());
+                    line.append(column == 0 ? cell + padding : GAP + padding + cell);
+                }
+                lines.add(line.toString());
+            }
+            return lines;
+        }
     }
 }

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.compare.metrics;
 
-/// Counts durations in buckets whose width is under 1 % of their value, in memory that does not
-/// grow. The buckets are those that `weir bench` has, so that both products are rounded alike. Any
-/// thread may record.
+/// A fixed-size latency histogram with a relative error below 1%. It uses the same buckets as `weir
+/// bench`, so that the results for Kafka and Weir are rounded identically. Thread-safe.
 public final class DurationHistogram {
 
     private static final int SUB_BITS = 8;
@@ -15,9 +14,7 @@ public final class DurationHistogram {
     private long total;
     private long maxNs;
 
-    /// Counts one.
-    ///
-    /// @param durationNs negative counts as 0
+    /// Records a duration. A negative one counts as 0.
     public synchronized void record(long durationNs) {
         var value = Math.max(0, durationNs);
         var power = Long.SIZE - Long.numberOfLeadingZeros(value | (SUB_COUNT - 1)) - SUB_BITS;
@@ -26,15 +23,15 @@ public final class DurationHistogram {
         maxNs = Math.max(maxNs, value);
     }
 
-    /// How many were recorded.
+    /// Returns the number of recorded durations.
     public synchronized long count() {
         return total;
     }
 
-    /// The upper end of the first bucket such that `fraction` of all durations are at or below it,
-    /// in milliseconds; 0 when nothing was recorded.
+    /// Returns a percentile in milliseconds: the upper bound of the first bucket at or below which
+    /// `fraction` of the durations lie, capped at the maximum. Returns 0 if nothing was recorded.
     ///
-    /// @param fraction 0 exclusive to 1 inclusive
+    /// @param fraction from 0 (exclusive) to 1 (inclusive)
     public synchronized double percentileMs(double fraction) {
         var rank = Math.max(1, (long) Math.ceil(fraction * total));
         var seen = 0L;
@@ -49,7 +46,7 @@ public final class DurationHistogram {
         return 0;
     }
 
-    /// The longest, in milliseconds; 0 when nothing was recorded.
+    /// Returns the longest duration in milliseconds, or 0 if nothing was recorded.
     public synchronized double maxMs() {
         return maxNs / NS_PER_MS;
     }

@@ -5,22 +5,22 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// What the runs of one product measured, in the order of the runs. Immutable.
+/// The values of one benchmark metric over several runs, in run order. Immutable.
 ///
-/// @param values at least one
+/// @param values at least one value
 public record MeasurementSeries(List<Double> values) {
 
     /// Copies the values.
     ///
-    /// @throws IllegalArgumentException none is given
+    /// @throws IllegalArgumentException if `values` is empty
     public MeasurementSeries {
         if (values.isEmpty()) {
-            throw new IllegalArgumentException("a series has at least one value");
+            throw new IllegalArgumentException("a series must have at least one value");
         }
         values = List.copyOf(values);
     }
 
-    /// The value in the middle; the mean of the two middle ones of an even number.
+    /// Returns the median, which for an even count is the mean of the two middle values.
     public double median() {
         var sorted = values.stream().sorted().toList();
         var middle = sorted.size() / 2;
@@ -29,17 +29,17 @@ public record MeasurementSeries(List<Double> values) {
                 : (sorted.get(middle - 1) + sorted.get(middle)) / 2;
     }
 
-    /// The smallest value.
+    /// Returns the smallest value.
     public double min() {
         return values.stream().mapToDouble(Double::doubleValue).min().orElseThrow();
     }
 
-    /// The largest value.
+    /// Returns the largest value.
     public double max() {
         return values.stream().mapToDouble(Double::doubleValue).max().orElseThrow();
     }
 
-    /// For a JSON line.
+    /// Returns the median, minimum, maximum and all values, for the JSON result.
     public Map<String, Object> toMap() {
         var map = new LinkedHashMap<String, Object>();
         map.put("median", median());

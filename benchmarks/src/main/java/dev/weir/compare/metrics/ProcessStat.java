@@ -1,27 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.compare.metrics;
 
-/// CPU time in a line of `/proc/PID/stat` (proc_pid_stat(5)), in clock ticks.
+/// The CPU times of a process in clock ticks, parsed from `/proc/PID/stat` (see proc_pid_stat(5)).
 ///
-/// @param ownTicks user and system time of all threads of the process, those that ended included
-/// @param childTicks the same of its children that ended and were waited for, and of theirs
+/// @param ownTicks the user and system time of all of its threads, including those that have exited
+/// @param childTicks the user and system time of its descendants that have exited and been waited
+///   for
 public record ProcessStat(long ownTicks, long childTicks) {
 
     /// `USER_HZ`, which is 100 in every Linux ABI for x86-64.
     private static final double TICKS_PER_SECOND = 100;
 
-    /// Fields are counted from the one after the command's name, which is the third.
+    /// The field's index, counted from the field after the command name (field 3 in
+    /// proc_pid_stat(5)).
     private static final int UTIME = 11;
 
     private static final int STIME = 12;
     private static final int CUTIME = 13;
     private static final int CSTIME = 14;
 
-    /// Reads the line.
+    /// Parses the contents of `/proc/PID/stat`.
     ///
-    /// @throws IllegalArgumentException it is none
+    /// @throws IllegalArgumentException if the line is malformed
     public static ProcessStat parse(String line) {
-        // The name is in parentheses and may hold anything, so the last one ends it.
+        // The command name is in parentheses and may contain any character, so search for the last
+        // ')'.
         var nameEnd = line.lastIndexOf(')');
         var fields = nameEnd < 0 ? new String[0] : line.substring(nameEnd + 1).strip().split(" ");
         if (fields.length <= CSTIME) {
@@ -32,12 +35,12 @@ public record ProcessStat(long ownTicks, long childTicks) {
                 Long.parseLong(fields[CUTIME]) + Long.parseLong(fields[CSTIME]));
     }
 
-    /// CPU seconds of the process.
+    /// Returns the CPU seconds of the process itself.
     public double ownSeconds() {
         return ownTicks / TICKS_PER_SECOND;
     }
 
-    /// CPU seconds of its children that were waited for.
+    /// Returns the CPU seconds of the children that it has waited for.
     public double childSeconds() {
         return childTicks / TICKS_PER_SECOND;
     }

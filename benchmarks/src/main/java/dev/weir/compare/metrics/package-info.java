@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-/// The pure part of `benchmarks/compare`: figures, how they are summed up side by side, and how a
-/// process's CPU is read. No I/O and nothing but the JDK, so that the build tests it although it
-/// does not build the program around it, which brings Kafka's jars.
+/// The calculations of `benchmarks/compare`: metrics ([BenchmarkMetric]), their side-by-side
+/// summary ([ComparisonResult]), latency histograms, and the parsing of process CPU times.
+///
+/// This package does no I/O and depends only on the JDK, so that the regular build can test it
+/// without the rest of the harness, which needs Kafka's jars.
 @NullMarked
 package dev.weir.compare.metrics;
 

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.Map;
 
+/// Tests the ratios, table and JSON that [ComparisonResult] derives from pairs of benchmark runs.
 class ComparisonResultTest {
 
     private static final BenchmarkMetric RATE =

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import org.junit.jupiter.api.Test;
 
+/// Tests the accuracy and edge cases of [DurationHistogram].
 class DurationHistogramTest {
 
     private static final long US = 1_000;

@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
+/// Tests the median, minimum and maximum of a [MeasurementSeries].
 class MeasurementSeriesTest {
 
     @Test

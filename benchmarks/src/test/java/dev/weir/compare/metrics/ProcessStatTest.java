@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Test;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
+/// Tests parsing CPU times from `/proc/PID/stat`.
 class ProcessStatTest {
 
     @Test

@@ -13,15 +13,17 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Random;
 
-/// A program: the least that a client of [BaselineServer] can do. One thread and one connection;
-/// what it sends is in direct memory already, what it gets is read and dropped.
+/// A minimal benchmark client for [BaselineServer] that shows the lowest possible cost of
+/// transferring batches. It uses one thread and one connection, sends from preallocated direct
+/// memory, and discards what it receives.
 ///
-/// Arguments: what to ask the node for, as [BaselineServer] numbers it; port, the node's process
-/// id, batch bytes, batches outstanding, warm-up batches, batches. Prints one JSON line: rate and
-/// CPU of both processes, without the warm-up.
+/// Arguments: the operation (a constant of [BaselineServer]), the port, the server's process id,
+/// the batch size in bytes, the number of batches in flight, the number of warm-up batches, and the
+/// number of measured batches. Prints one JSON line with the throughput and the CPU time of both
+/// processes, excluding the warm-up.
 public final class BaselineClient {
 
-    /// Larger than the CPU's caches, so that what is sent comes from memory.
+    /// Larger than the CPU caches, so that the data is read from main memory.
     private static final int POOL_BYTES = BaselineServer.RING_BYTES;
 
     private static final int FILL_BYTES = 1024 * 1024;
@@ -39,7 +41,7 @@ public final class BaselineClient {
         this.maxOutstanding = maxOutstanding;
     }
 
-    /// Runs it.
+    /// Runs the client with the arguments described in the class comment.
     public static void main(String[] arguments) throws IOException {
         var mode = Integer.parseInt(arguments[0]);
         var address =
@@ -77,7 +79,7 @@ public final class BaselineClient {
         }
     }
 
-    /// Sends or asks for batches, and comes back when all are answered.
+    /// Sends or requests batches and waits for all responses.
     private interface Workload {
         void exchange(long batches) throws IOException;
     }

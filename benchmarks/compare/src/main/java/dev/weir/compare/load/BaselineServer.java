@@ -14,25 +14,29 @@ import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/// A program: the least that a node can do. What comes is read from the socket straight into a
-/// mapped file whose pages are there, and answered with 16 bytes; what is asked for goes from the
-/// file's page cache to the socket (sendfile). No checks, no index, no protocol but a length.
+/// A minimal benchmark server that shows the lowest possible cost of storing and serving batches,
+/// as a baseline for a Weir node.
 ///
-/// Arguments: a file, written over; the path of one that [#PRODUCE_NEW_PAGES] makes. Prints the
-/// port, then serves one connection after the other until it is stopped. A connection's first int
-/// says what it wants: [#PRODUCE], [#PRODUCE_NEW_PAGES] or [#FETCH].
+/// It reads produced data from the socket directly into a mapped file whose pages are resident, and
+/// acknowledges with 16 bytes. It serves fetches from the page cache with `sendfile`. There is no
+/// validation, no index, and no protocol other than a length prefix.
+///
+/// Arguments: a file to overwrite, and the path of the file that [#PRODUCE_NEW_PAGES] creates.
+/// Prints its port, then serves one connection at a time until it is stopped. The first int on a
+/// connection selects the operation: [#PRODUCE], [#PRODUCE_NEW_PAGES] or [#FETCH].
 public final class BaselineServer {
 
     public static final int PRODUCE = 1;
     public static final int FETCH = 2;
 
-    /// As [#PRODUCE], into pages that are not there yet.
+    /// Like [#PRODUCE], but into a growing file whose pages must first be allocated.
     public static final int PRODUCE_NEW_PAGES = 3;
 
-    /// Of an acknowledgement.
+    /// The size of an acknowledgement.
     static final int ACK_BYTES = 16;
 
-    /// The file goes round in it: larger than the CPU's caches, small enough to stay in memory.
+    /// The size of the file, which is used as a ring buffer. It exceeds the CPU caches but is small
+    /// enough to stay in memory.
     static final int RING_BYTES = 256 * 1024 * 1024;
 
     private static final int PAGE_BYTES = 4096;
@@ -51,7 +55,7 @@ public final class BaselineServer {
         }
     }
 
-    /// Serves.
+    /// Runs the server with the arguments described in the class comment.
     public static void main(String[] arguments) throws IOException {
         try (var file =
                         FileChannel.open(
@@ -67,7 +71,7 @@ public final class BaselineServer {
                 try (var socket = listener.accept()) {
                     server.serve(socket);
                 } catch (EOFException e) {
-                    // The client has what it wanted.
+                    // The client has finished.
                 }
             }
         }
@@ -88,7 +92,7 @@ public final class BaselineServer {
         }
     }
 
-    /// Where the next batch goes.
+    /// Supplies the buffer for the next batch.
     private interface BufferSource {
         ByteBuffer next(int length) throws IOException;
     }
@@ -112,7 +116,7 @@ public final class BaselineServer {
         }
     }
 
-    /// @return where the next `length` bytes are
+    /// Reserves the next `length` bytes of the ring and returns their position.
     private int advance(int length) {
         var at = position + length > RING_BYTES ? 0 : position;
         position = at + length;
@@ -124,9 +128,9 @@ public final class BaselineServer {
         return intBuffer.getInt(0);
     }
 
-    /// Fills the buffer.
+    /// Reads until the buffer is full.
     ///
-    /// @throws EOFException the other side has closed
+    /// @throws EOFException if the peer has closed the connection
     static void readFully(SocketChannel socket, ByteBuffer buffer) throws IOException {
         while (buffer.hasRemaining()) {
             if (socket.read(buffer) < 0) {
@@ -135,7 +139,7 @@ public final class BaselineServer {
         }
     }
 
-    /// Empties the buffer.
+    /// Writes all remaining bytes of the buffer.
     static void writeFully(SocketChannel socket, ByteBuffer buffer) throws IOException {
         while (buffer.hasRemaining()) {
             socket.write(buffer);

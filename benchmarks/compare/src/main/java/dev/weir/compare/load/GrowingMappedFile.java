@@ -9,10 +9,10 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/// A mapped file that only grows, as a log does: each byte goes to a page that the kernel has to
-/// find, clear and bind to the file first. Whoever names the file deletes it.
+/// An append-only memory-mapped file for the baseline server. As in a log, every write goes to a
+/// new page that the kernel must first allocate, zero and attach to the file.
 ///
-/// **Threading:** one thread.
+/// The caller deletes the file. Not thread-safe.
 final class GrowingMappedFile implements AutoCloseable {
 
     private static final long WINDOW_BYTES = BaselineServer.RING_BYTES;
@@ -23,7 +23,7 @@ final class GrowingMappedFile implements AutoCloseable {
     private long windowPosition;
     private long endPosition;
 
-    /// @param path of the file, which does not exist
+    /// Creates the file, which must not exist.
     GrowingMappedFile(Path path) throws IOException {
         file =
                 FileChannel.open(
@@ -33,10 +33,10 @@ final class GrowingMappedFile implements AutoCloseable {
                         StandardOpenOption.WRITE);
     }
 
-    /// Memory that nothing was written to.
+    /// Returns the next unwritten region of the file.
     ///
     /// @param length at most [BaselineServer#RING_BYTES]
-    /// @return valid until the next call
+    /// @return a buffer that is valid until the next call
     ByteBuffer next(int length) throws IOException {
         if (endPosition + length > windowPosition + window.byteSize()) {
             arena.close();

@@ -11,21 +11,21 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/// A program: what `weir bench consume` does, with Kafka's consumer: every record decoded, no value
-/// copied.
+/// The equivalent of `weir bench consume` for Kafka's consumer, run as a separate process. It
+/// decodes every record without copying values.
 ///
-/// Arguments: bootstrap, topic, record size (not used), records, and the group of which it is the
-/// only member; without one it assigns itself all partitions. Prints one JSON line.
+/// Arguments: bootstrap servers, topic, record size (ignored), number of records, and group. With
+/// an empty group it assigns itself all partitions. Prints one JSON line.
 public final class KafkaConsumeLoadGenerator {
 
     private static final Duration POLL_TIMEOUT = Duration.ofSeconds(10);
 
-    /// That of Kafka's own ConsumerPerformance; the default is 64 KiB.
+    /// The receive buffer size that Kafka's `ConsumerPerformance` uses. The default is 64 KiB.
     private static final int SOCKET_BYTES = 2 * 1024 * 1024;
 
     private KafkaConsumeLoadGenerator() {}
 
-    /// Runs it; exit code 1 if there are fewer records.
+    /// Runs the workload. Exits with code 1 if the topic has too few records.
     public static void main(String[] arguments) {
         var topic = arguments[1];
         var expectedRecords = Long.parseLong(arguments[3]);

@@ -11,14 +11,16 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Kafka's consumers as members of a group, or by themselves. Stateless.
+/// Configures and positions Kafka consumers for the benchmarks, with or without a consumer group.
+/// Stateless.
 final class KafkaConsumerSetup {
 
     private KafkaConsumerSetup() {}
 
-    /// What a consumer needs: of a group, automatic commits, and the protocol that is its default.
+    /// Returns the consumer configuration. With a group, it uses auto-commit and the client's
+    /// default group protocol.
     ///
-    /// @param group empty: none
+    /// @param group the group id, or empty for none
     static Map<String, Object> config(
             String bootstrap, String group, Map<String, Object> overrides) {
         var config = new HashMap<>(overrides);
@@ -31,7 +33,8 @@ final class KafkaConsumerSetup {
         return config;
     }
 
-    /// Reads the partitions from their ends on; comes back when it is where they are.
+    /// Assigns or subscribes the consumer and waits until it is positioned at the end of every
+    /// partition.
     static void startAtEnd(
             KafkaConsumer<?, ?> consumer,
             String topic,

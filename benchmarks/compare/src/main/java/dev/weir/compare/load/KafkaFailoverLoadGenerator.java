@@ -16,10 +16,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 
-/// Kafka's producer, with the defaults of its makers, sends numbers in order at a steady rate, and
-/// is asked how long it heard nothing.
+/// Sends sequentially numbered records at a fixed rate with a default-configured Kafka producer,
+/// and measures the longest gap between acknowledgements.
 ///
-/// **Threading:** one thread; sending and hearing are others'.
+/// Not thread-safe: one thread controls it, while sends and callbacks run on other threads.
 public final class KafkaFailoverLoadGenerator implements AutoCloseable {
 
     private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(60);
@@ -65,7 +65,7 @@ public final class KafkaFailoverLoadGenerator implements AutoCloseable {
         }
     }
 
-    /// On the producer's thread.
+    /// Runs on the producer's I/O thread.
     private void onCompletion(Exception error) {
         long nowNs = System.nanoTime();
         longestPauseNs.accumulateAndGet(nowNs - lastAckNs, Math::max);
@@ -77,34 +77,34 @@ public final class KafkaFailoverLoadGenerator implements AutoCloseable {
         }
     }
 
-    /// Waits until so many more records are acknowledged.
+    /// Waits until `records` more records are acknowledged.
     ///
-    /// @throws IllegalStateException one failed, or none was for a minute
+    /// @throws IllegalStateException if a send failed or the wait exceeds one minute
     public void awaitMore(int records) {
         long target = acknowledged.get() + records;
         long deadlineNs = System.nanoTime() + TIMEOUT_NS;
         while (acknowledged.get() < target) {
             var error = failure.get();
             if (error != null || System.nanoTime() - deadlineNs > 0) {
-                throw new IllegalStateException("a record was not taken: " + error, error);
+                throw new IllegalStateException("a record was not acknowledged: " + error, error);
             }
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
         }
     }
 
-    /// Begins to look for the longest pause anew.
+    /// Restarts the measurement of the longest gap.
     public void resetLongestPause() {
         longestPauseNs.set(0);
     }
 
-    /// The longest time between two acknowledgements since.
+    /// Returns the longest gap between two acknowledgements since the last reset, in milliseconds.
     public double longestPauseMs() {
         return longestPauseNs.get() / 1e6;
     }
 
-    /// Ends sending, and reads everything.
+    /// Stops sending and reads back all records.
     ///
-    /// @throws IllegalStateException what was sent is not there, once each and in order
+    /// @throws IllegalStateException if a record is missing, duplicated or out of order
     public void stopAndVerify() {
         stop();
         var config =
@@ -119,7 +119,7 @@ public final class KafkaFailoverLoadGenerator implements AutoCloseable {
                 for (var record : consumer.poll(POLL_TIMEOUT)) {
                     if (record.value() != next) {
                         throw new IllegalStateException(
-                                record.value() + " where " + next + " was due");
+                                "read record " + record.value() + " but expected " + next);
                     }
                     next++;
                 }

@@ -22,13 +22,13 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
-/// A program: what `weir bench latency` does, with Kafka's clients: a record's time is from when it
-/// was due to be sent, not from when it was sent, until it was consumed, in one process with one
+/// The equivalent of `weir bench latency` for Kafka's clients, run as a separate process. It
+/// measures each record from its scheduled (not actual) send time until it is consumed, with one
 /// clock.
 ///
-/// Arguments: bootstrap, topic, partitions, record size, rate a second (0: one in flight), warm-up
-/// seconds, seconds, and the group of which it is the only member, or nothing. Prints one JSON
-/// line.
+/// Arguments: bootstrap servers, topic, number of partitions, record size, records per second (0
+/// for one in flight), warm-up seconds, measured seconds, and group (empty for none). Prints one
+/// JSON line.
 public final class KafkaLatencyLoadGenerator {
 
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
@@ -46,7 +46,7 @@ public final class KafkaLatencyLoadGenerator {
     private final Semaphore consumed = new Semaphore(0);
     private final AtomicReference<Exception> failure = new AtomicReference<>();
 
-    /// How many records were sent, once no more will be; `UNKNOWN` before.
+    /// The total number of records sent, or `UNKNOWN` until the sender has finished.
     private final AtomicLong sent = new AtomicLong(UNKNOWN);
 
     private KafkaLatencyLoadGenerator(String[] arguments) {
@@ -59,7 +59,7 @@ public final class KafkaLatencyLoadGenerator {
         endNs = measuredFromNs + TimeUnit.SECONDS.toNanos(Long.parseLong(arguments[6]));
     }
 
-    /// Runs it; exit code 1 if not everything that was sent came.
+    /// Runs the workload. Exits with code 1 if a record was not received.
     public static void main(String[] arguments) throws InterruptedException {
         var topic = arguments[1];
         var all =
@@ -99,7 +99,8 @@ public final class KafkaLatencyLoadGenerator {
         sender.join();
         if (failure.get() != null || received != sent.get()) {
             System.err.printf(
-                    "error: %d of %d records came: %s%n", received, sent.get(), failure.get());
+                    "error: %d of %d records were received: %s%n",
+                    received, sent.get(), failure.get());
             System.exit(1);
         }
         System.out.printf(
@@ -145,7 +146,7 @@ public final class KafkaLatencyLoadGenerator {
         sent.set(count);
     }
 
-    /// @return whether it was: false when the receiver gave up
+    /// Waits until the last record has been consumed. Returns false if the receiver gave up.
     private boolean awaitConsumed() {
         try {
             consumed.acquire();
@@ -155,7 +156,7 @@ public final class KafkaLatencyLoadGenerator {
         }
     }
 
-    /// @return how many came
+    /// Consumes the records and returns how many were received.
     private long receiveAll(KafkaConsumer<ByteBuffer, ByteBuffer> consumer) {
         var received = 0L;
         var lastReceivedNs = System.nanoTime();

@@ -12,15 +12,15 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 
-/// A program: what `weir bench produce` does, with Kafka's producer. One connection setup and one
-/// metadata request are before the clock starts, as there.
+/// The equivalent of `weir bench produce` for Kafka's producer, run as a separate process. As in
+/// that command, one connection setup and one metadata request happen before timing starts.
 ///
-/// Arguments: bootstrap, topic, record size, records. Prints one JSON line.
+/// Arguments: bootstrap servers, topic, record size and number of records. Prints one JSON line.
 public final class KafkaProduceLoadGenerator {
 
     private KafkaProduceLoadGenerator() {}
 
-    /// Runs it; exit code 1 if a record was not acknowledged.
+    /// Runs the workload. Exits with code 1 if a record was not acknowledged.
     public static void main(String[] arguments) {
         var topic = arguments[1];
         var values = RandomRecordValues.of(Integer.parseInt(arguments[2]));

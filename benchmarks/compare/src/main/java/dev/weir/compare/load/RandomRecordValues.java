@@ -4,19 +4,19 @@ package dev.weir.compare.load;
 import java.util.Arrays;
 import java.util.Random;
 
-/// What Kafka's producer is given to send: made in the way of `weir bench`, so that a value costs
-/// both clients the same.
+/// Generates random record values for the Kafka load generators in the same way as `weir bench`, so
+/// that values cost both clients the same.
 final class RandomRecordValues {
 
-    /// Random bytes that all values are cut from, so that a value costs no CPU and no codec shrinks
-    /// it.
+    /// The size of the pool of random bytes from which values are sliced, so that values cost no
+    /// CPU to generate and are incompressible.
     private static final int POOL_BYTES = 1 << 22;
 
     private static final int VALUE_COUNT = 64;
 
     private RandomRecordValues() {}
 
-    /// Values to send in turn; the producer copies them.
+    /// Returns values to send in rotation. They can be reused because the producer copies them.
     static byte[][] of(int recordSize) {
         var pool = new byte[Math.max(POOL_BYTES, recordSize)];
         new Random(1).nextBytes(pool);
