@@ -211,7 +211,7 @@ final class BenchFailoverCommand implements Callable<Integer> {
     private boolean report(List<FailoverBenchRunner.Result> results) {
         var lost = results.stream().mapToInt(FailoverBenchRunner.Result::lost).sum();
         var duplicates = results.stream().mapToInt(FailoverBenchRunner.Result::duplicates).sum();
-        var disorder = results.stream().mapToInt(FailoverBenchRunner.Result::outOfOrder).sum();
+        var outOfOrder = results.stream().mapToInt(FailoverBenchRunner.Result::outOfOrder).sum();
         var failoverTimesNs =
                 results.stream()
                         .mapToLong(FailoverBenchRunner.Result::failoverNs)
@@ -230,7 +230,7 @@ final class BenchFailoverCommand implements Callable<Integer> {
                                                         / NS_PER_MS))
                         .put("lost", lost)
                         .put("duplicates", duplicates)
-                        .put("outOfOrder", disorder)
+                        .put("outOfOrder", outOfOrder)
                         .put("victim", victim.toString())
                         .put("partitions", partitions)
                         .put("durability", durability);
@@ -240,7 +240,7 @@ final class BenchFailoverCommand implements Callable<Integer> {
         var out = spec.commandLine().getOut();
         out.println(line);
         out.flush();
-        return lost + duplicates + disorder == 0;
+        return lost + duplicates + outOfOrder == 0;
     }
 
     private static JsonBuilder toJson(FailoverBenchRunner.Result result) {

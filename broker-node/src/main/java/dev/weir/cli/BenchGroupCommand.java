@@ -98,12 +98,12 @@ final class BenchGroupCommand extends ClientCommand {
             await(() -> all.stream().allMatch(member -> member.owned() >= partitions / members));
 
             double killedMs = measureMemberLoss(topic, "KILL");
-            double silentMs = measureMemberLoss(topic, "STOP");
+            double pausedMs = measureMemberLoss(topic, "STOP");
             err().printf(
                             "rebalanced in %.0f ms, revoking %d partitions; the partitions of a"
                                 + " killed member were reassigned after %.0f ms, those of a paused"
                                 + " member after %.0f ms%n",
-                            settledMs, revokedCount, killedMs, silentMs);
+                            settledMs, revokedCount, killedMs, pausedMs);
             out().println(
                             JsonBuilder.object()
                                     .put("members", members)
@@ -111,7 +111,7 @@ final class BenchGroupCommand extends ClientCommand {
                                     .put("settledMs", settledMs)
                                     .put("stopped", revokedCount)
                                     .put("killedMs", killedMs)
-                                    .put("pausedMs", silentMs));
+                                    .put("pausedMs", pausedMs));
         } finally {
             // Close in parallel, because each close waits briefly for its calls to end.
             try (var closers = Executors.newVirtualThreadPerTaskExecutor()) {

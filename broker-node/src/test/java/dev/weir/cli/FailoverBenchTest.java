@@ -139,9 +139,9 @@ class FailoverBenchTest {
     }
 
     private static void assertCounts(
-            AckedRecordVerifier verifier, int lost, int duplicates, int disorder) {
+            AckedRecordVerifier verifier, int lost, int duplicates, int outOfOrder) {
         assertThat(List.of(verifier.lost(), verifier.duplicates(), verifier.outOfOrder()))
-                .containsExactly(lost, duplicates, disorder);
+                .containsExactly(lost, duplicates, outOfOrder);
     }
 
     private static PartitionInfo placement(int partition, int leader) {

@@ -134,7 +134,7 @@ final class ClusterFaultInjector {
 
     private void loseAllPower() {
         for (var node : simulation.nodes()) {
-            if (!checker.isSafeWithoutPower(node)) {
+            if (!checker.toleratesPowerLoss(node)) {
                 return;
             }
         }

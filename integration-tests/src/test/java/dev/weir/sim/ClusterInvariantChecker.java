@@ -178,7 +178,7 @@ final class ClusterInvariantChecker {
         if (!hadAll) {
             counters.powerLossesWithLoss++;
         }
-        if (!isSafeWithoutPower(node)) {
+        if (!toleratesPowerLoss(node)) {
             if (hadAll) {
                 isDistrusted[node.id()] = true;
                 lastIncarnationWithLoss[node.id()] = node.startCount();
@@ -258,7 +258,7 @@ final class ClusterInvariantChecker {
     }
 
     /// Returns whether the node's partitions acknowledge only records that are on stable storage.
-    boolean isSafeWithoutPower(SimNode node) {
+    boolean toleratesPowerLoss(SimNode node) {
         if (simulation.plan().durabilityChange() > 0) {
             return false;
         }
@@ -280,7 +280,7 @@ final class ClusterInvariantChecker {
     }
 
     boolean mayLosePower(SimNode node) {
-        return isSafeWithoutPower(node) || mayLoseDisk(node);
+        return toleratesPowerLoss(node) || mayLoseDisk(node);
     }
 
     /// Returns whether enough intact replicas remain without this node's. Fewer than
@@ -334,7 +334,7 @@ final class ClusterInvariantChecker {
     }
 
     /// Returns whether a batch on the node's disk is committed, and durable in that node's replica.
-    boolean isHeldElsewhere(SimNode node, int partition, RecordBatch batch) {
+    boolean isCommittedAndDurable(SimNode node, int partition, RecordBatch batch) {
         return partitions[partition].isDurable(node.id(), batch);
     }
 

@@ -141,7 +141,7 @@ final class CorruptionInjector {
                     at += batch.sizeBytes()) {
                 // Batches above the recovery point were written too recently to decay.
                 if (batch.nextOffset() <= recoveryPoint
-                        && simulation.checker().isHeldElsewhere(node, partition, batch)) {
+                        && simulation.checker().isCommittedAndDurable(node, partition, batch)) {
                     locations.add(new BatchLocation(path, at, batch.sizeBytes()));
                 }
             }

@@ -55,7 +55,7 @@ final class ForwardingSimulation {
     private ClusterImage image = ClusterImage.EMPTY;
     private @Nullable InvariantViolation violation;
     private boolean isFaulty = true;
-    private long numbers;
+    private long lastNumber;
 
     /// Runs a seed to its end or to the first invariant violation.
     static SimulationResult run(long seed, boolean isTracing) {
@@ -186,6 +186,6 @@ final class ForwardingSimulation {
 
     /// Returns a unique, increasing number for a connection or producer.
     long nextNumber() {
-        return ++numbers;
+        return ++lastNumber;
     }
 }

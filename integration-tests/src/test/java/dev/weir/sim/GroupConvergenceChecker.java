@@ -64,7 +64,7 @@ final class GroupConvergenceChecker {
         }
         for (var client : clients) {
             require(
-                    subscribedPartitions(client).containsAll(client.readings.partitions()),
+                    subscribedPartitions(client).containsAll(client.readPositions.partitions()),
                     client,
                     "reads a partition to which it is not subscribed");
         }
@@ -113,13 +113,13 @@ final class GroupConvergenceChecker {
             for (var lessLoaded : clients) {
                 var subscribed = subscribedPartitions(lessLoaded);
                 var loads = new HashMap<Object, Integer>();
-                for (var partition : moreLoaded.readings.partitions()) {
+                for (var partition : moreLoaded.readPositions.partitions()) {
                     loads.merge(isByTopic ? partition.topicId() : "all", 1, Integer::sum);
                 }
-                for (var partition : lessLoaded.readings.partitions()) {
+                for (var partition : lessLoaded.readPositions.partitions()) {
                     loads.merge(isByTopic ? partition.topicId() : "all", -1, Integer::sum);
                 }
-                for (var partition : moreLoaded.readings.partitions()) {
+                for (var partition : moreLoaded.readPositions.partitions()) {
                     int difference = loads.get(isByTopic ? partition.topicId() : "all");
                     if (difference >= 2 && subscribed.contains(partition)) {
                         throw new InvariantViolation(

@@ -25,7 +25,7 @@ final class GroupSimulation {
     private final List<SimCoordinatorNode> nodes = new ArrayList<>();
     private final List<SimGroupClient> clients = new ArrayList<>();
     private final List<SimGroupStream> streams = new ArrayList<>();
-    private long numbers;
+    private long lastNumber;
     private boolean isFaulty = true;
 
     /// Runs a seed to its end or to the first invariant violation.
@@ -146,7 +146,7 @@ final class GroupSimulation {
 
     /// Returns a unique number for a stream, request or member.
     long nextNumber() {
-        return ++numbers;
+        return ++lastNumber;
     }
 
     long wallMs() {

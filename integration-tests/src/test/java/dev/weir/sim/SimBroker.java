@@ -95,7 +95,7 @@ final class SimBroker {
                 1,
                 storage.isSameBoot(),
                 storage.isUnproven() ? List.of(storage.directoryId()) : List.of(),
-                storage.users(),
+                storage.recentIncarnations(),
                 List.of(),
                 List.of());
     }

@@ -34,7 +34,7 @@ final class SimClassicMember implements SimulationEngine.Process {
     private final Map<Integer, Long> positions = new TreeMap<>();
     private long runId;
     private long startCount;
-    private long stoppedUntilMs;
+    private long pausedUntilMs;
     private String memberId = "";
     private int generation;
 
@@ -55,7 +55,7 @@ final class SimClassicMember implements SimulationEngine.Process {
 
     @Override
     public long pausedUntilMs() {
-        return stoppedUntilMs;
+        return pausedUntilMs;
     }
 
     @Override
@@ -84,18 +84,18 @@ final class SimClassicMember implements SimulationEngine.Process {
         if (runId > 0) {
             simulation.counters().crashes++;
             runId = 0;
-            stoppedUntilMs = 0;
+            pausedUntilMs = 0;
             positions.clear();
             engine.schedule(engine.nextInt(2_000), "start", this::start);
         }
     }
 
     void pause(int ms) {
-        stoppedUntilMs = engine.nowMs() + ms;
+        pausedUntilMs = engine.nowMs() + ms;
     }
 
     void heal() {
-        stoppedUntilMs = 0;
+        pausedUntilMs = 0;
         engine.resume(this);
     }
 

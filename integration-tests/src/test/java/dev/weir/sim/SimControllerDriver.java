@@ -252,15 +252,15 @@ final class SimControllerDriver {
                 1 + engine.nextInt(20),
                 "identify",
                 () -> {
-                    var occupant = occupant(probe.endpoint());
-                    var result = new ControllerEvent.IdentifyFinished(probe.probeId(), occupant);
+                    var identity = probeIdentity(probe.endpoint());
+                    var result = new ControllerEvent.IdentifyFinished(probe.probeId(), identity);
                     long delayMs =
-                            occupant instanceof IdentityProbeResult.Unknown ? IDENTIFY_MS : 1;
+                            identity instanceof IdentityProbeResult.Unknown ? IDENTIFY_MS : 1;
                     engine.scheduleOn(node, delayMs, "identified", () -> post(() -> on(result)));
                 });
     }
 
-    private IdentityProbeResult occupant(Endpoint endpoint) {
+    private IdentityProbeResult probeIdentity(Endpoint endpoint) {
         for (var target : simulation.nodes()) {
             if (target.internalEndpoint().equals(endpoint)
                     && simulation.net().isOpen(node.id(), target.id())

@@ -182,7 +182,7 @@ final class SimForwardingNetwork implements LeaderLocator, PartitionRegistry {
         }
 
         @Override
-        public void close(boolean isAnswered) {
+        public void close(boolean hasResponded) {
             streams.remove(this);
             isClosed = true;
         }
@@ -274,7 +274,7 @@ final class SimForwardingNetwork implements LeaderLocator, PartitionRegistry {
 
         @Override
         public void listOffsets(
-                OffsetQuery question, OptionalInt leaderEpoch, ListOffsetsListener listener) {
+                OffsetQuery request, OptionalInt leaderEpoch, ListOffsetsListener listener) {
             throw new UnsupportedOperationException();
         }
 

@@ -21,7 +21,7 @@ abstract class SimGroupClient implements SimGroupStream.Client {
     final GroupSimulation simulation;
     final SimulationEngine engine;
     final Profile profile;
-    SimConsumerPositions readings;
+    SimConsumerPositions readPositions;
     private long runId;
     private long startCount;
     private long pausedUntilMs;
@@ -31,7 +31,7 @@ abstract class SimGroupClient implements SimGroupStream.Client {
         this.simulation = simulation;
         this.engine = simulation.engine();
         this.profile = profile;
-        this.readings = new SimConsumerPositions(simulation, profile.group());
+        this.readPositions = new SimConsumerPositions(simulation, profile.group());
     }
 
     /// Initializes a new process and joins the group.
@@ -72,7 +72,7 @@ abstract class SimGroupClient implements SimGroupStream.Client {
         if (runId == 0) {
             runId = ++startCount;
             busyUntilMs = 0;
-            readings = new SimConsumerPositions(simulation, profile.group());
+            readPositions = new SimConsumerPositions(simulation, profile.group());
             engine.trace(profile.name() + " starts");
             begin();
             engine.scheduleOn(this, engine.nextInt(30), "poll", this::pollLoop);
@@ -128,7 +128,7 @@ abstract class SimGroupClient implements SimGroupStream.Client {
     private void terminate() {
         runId = 0;
         pausedUntilMs = 0;
-        readings.stopReading(readings.partitions());
+        readPositions.stopReading(readPositions.partitions());
         boolean isLong = simulation.isFaulty() && engine.nextInt(4) == 0;
         engine.schedule(50 + engine.nextInt(isLong ? 7_000 : 1_500), "start", this::start);
     }

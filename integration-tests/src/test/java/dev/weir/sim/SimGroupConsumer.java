@@ -99,12 +99,12 @@ final class SimGroupConsumer extends SimGroupClient {
             exit();
             return;
         }
-        readings.read();
+        readPositions.read();
         if (engine.nextInt(60) == 0) {
-            readings.seekBack();
+            readPositions.seekBack();
         }
         if (engine.nextInt(3) == 0) {
-            commit(readings.partitions());
+            commit(readPositions.partitions());
         }
     }
 
@@ -118,28 +118,30 @@ final class SimGroupConsumer extends SimGroupClient {
     private void applyAssignmentChange(GroupMemberCore<Long> member) {
         isChanged = member.rejection() != null;
         var change = member.pollChange();
-        readings.stopReading(
+        readPositions.stopReading(
                 change.lost().stream().map(SimGroupConsumer::toTopicPartition).toList());
         if (!change.revoked().isEmpty()) {
             simulation.counters().revocations++;
             var revoked =
                     change.revoked().stream().map(SimGroupConsumer::toTopicPartition).toList();
             commit(revoked);
-            readings.stopReading(revoked);
+            readPositions.stopReading(revoked);
             step(member.onPartitionsReleased(nowNs()));
         }
         change.added()
                 .forEach(
                         (partition, start) ->
-                                readings.startReading(
+                                readPositions.startReading(
                                         memberId, toTopicPartition(partition), start));
     }
 
     private void commit(Collection<TopicIdPartition> partitions) {
         var offsets = new LinkedHashMap<GroupTopicPartition, Long>();
-        readings.offsetsToCommit(partitions)
+        readPositions
+                .offsetsToCommit(partitions)
                 .forEach((partition, offset) -> offsets.put(toGroupPartition(partition), offset));
-        pendingCommits.put(++lastCommit, new Commit(engine.nowMs(), readings.snapshot(partitions)));
+        pendingCommits.put(
+                ++lastCommit, new Commit(engine.nowMs(), readPositions.snapshot(partitions)));
         step(member().commit(offsets, lastCommit, nowNs()));
     }
 
@@ -148,9 +150,9 @@ final class SimGroupConsumer extends SimGroupClient {
     void close() {
         if (finalCommit < 0) {
             finalCommit = lastCommit + 1;
-            var partitions = readings.partitions();
+            var partitions = readPositions.partitions();
             commit(partitions);
-            readings.stopReading(partitions);
+            readPositions.stopReading(partitions);
         }
     }
 
@@ -239,7 +241,7 @@ final class SimGroupConsumer extends SimGroupClient {
                 .forEach(
                         (partition, offset) -> {
                             var marked =
-                                    readings.markedOffset(
+                                    readPositions.markedOffset(
                                             memberId, toTopicPartition(partition), offset);
                             sent.put(partition, marked);
                             offsets.put(toTopicPartition(partition), marked);

@@ -70,9 +70,9 @@ final class SimGrpcStubMember extends SimGroupClient {
 
     @Override
     void poll() {
-        readings.read();
+        readPositions.read();
         if (isJoined && engine.nextInt(4) == 0) {
-            commit(epoch, readings.offsetsToCommit(readings.partitions()));
+            commit(epoch, readPositions.offsetsToCommit(readPositions.partitions()));
         }
         if (isJoined && !lateCommits.isEmpty() && engine.nextInt(8) == 0) {
             var finished = lateCommits.remove();
@@ -89,7 +89,9 @@ final class SimGrpcStubMember extends SimGroupClient {
         var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
         positions.forEach(
                 (partition, offset) ->
-                        offsets.put(partition, readings.markedOffset(memberId, partition, offset)));
+                        offsets.put(
+                                partition,
+                                readPositions.markedOffset(memberId, partition, offset)));
         long request = ++requests;
         sent.put(request, offsets);
         if (stream != null) {
@@ -130,27 +132,27 @@ final class SimGrpcStubMember extends SimGroupClient {
     }
 
     private void applyAssignment(GroupEffect.Assigned assigned) {
-        var revoked = readings.partitions();
+        var revoked = readPositions.partitions();
         assigned.partitions()
                 .forEach(assignedPartition -> revoked.remove(assignedPartition.partition()));
         isJoined = true;
         memberId = assigned.memberId();
         if (!revoked.isEmpty()) {
-            var last = readings.offsetsToCommit(revoked);
+            var last = readPositions.offsetsToCommit(revoked);
             if (engine.nextInt(2) == 0) {
                 lateCommits.add(new LateCommit(epoch, last));
             } else {
                 commit(assigned.epoch(), last);
             }
-            readings.stopReading(revoked);
+            readPositions.stopReading(revoked);
         }
         epoch = assigned.epoch();
         if (stream != null) {
             stream.send(number -> new GroupEvent.Acknowledged(number, assigned.epoch()));
         }
         for (var assignedPartition : assigned.partitions()) {
-            if (!readings.partitions().contains(assignedPartition.partition())) {
-                readings.startReading(
+            if (!readPositions.partitions().contains(assignedPartition.partition())) {
+                readPositions.startReading(
                         memberId,
                         assignedPartition.partition(),
                         assignedPartition.committedOffset());
@@ -168,7 +170,7 @@ final class SimGrpcStubMember extends SimGroupClient {
         switch (reason) {
             case null -> {}
             case UNKNOWN_MEMBER, REBALANCE_TIMED_OUT, MEMBER_MOVED -> {
-                readings.stopReading(readings.partitions());
+                readPositions.stopReading(readPositions.partitions());
                 resetMembership();
             }
             case INSTANCE_ID_IN_USE,

@@ -67,7 +67,7 @@ final class SimHeartbeatMember extends SimGroupClient {
     }
 
     private void rejoin() {
-        readings.stopReading(readings.partitions());
+        readPositions.stopReading(readPositions.partitions());
         memberId = newMemberId();
         epoch = 0;
         reported = null;
@@ -107,8 +107,8 @@ final class SimHeartbeatMember extends SimGroupClient {
                                 Optional.empty(),
                                 Optional.empty(),
                                 Optional.empty());
-        var owned = Optional.of(readings.partitions()).filter(now -> !now.equals(reported));
-        reported = readings.partitions();
+        var owned = Optional.of(readPositions.partitions()).filter(now -> !now.equals(reported));
+        reported = readPositions.partitions();
         var client = new MemberClientInfo(profile.name(), "", true);
         int rebalanceMs = simulation.plan().rebalanceMs();
         send(
@@ -135,25 +135,27 @@ final class SimHeartbeatMember extends SimGroupClient {
 
     @Override
     void poll() {
-        readings.read();
+        readPositions.read();
         if (pending != null && request == null) {
             apply(pending);
             pending = null;
-        } else if (request == null && !readings.partitions().isEmpty() && engine.nextInt(8) == 0) {
+        } else if (request == null
+                && !readPositions.partitions().isEmpty()
+                && engine.nextInt(8) == 0) {
             commit();
         }
     }
 
     private void apply(SortedSet<TopicIdPartition> assignment) {
-        var revoked = readings.partitions();
+        var revoked = readPositions.partitions();
         revoked.removeAll(assignment);
-        readings.stopReading(revoked);
+        readPositions.stopReading(revoked);
         // Stands in for the OffsetFetch request that a client sends for a new partition.
         var offsets = simulation.checker().offsets(profile.group());
         for (var partition : assignment) {
-            if (!readings.partitions().contains(partition)) {
+            if (!readPositions.partitions().contains(partition)) {
                 var committed = offsets.get(partition);
-                readings.startReading(
+                readPositions.startReading(
                         memberId,
                         partition,
                         committed == null
@@ -161,19 +163,20 @@ final class SimHeartbeatMember extends SimGroupClient {
                                 : OptionalLong.of(committed.offset()));
             }
         }
-        if (!readings.partitions().equals(reported)) {
+        if (!readPositions.partitions().equals(reported)) {
             nextHeartbeatMs = 0;
         }
     }
 
     private void commit() {
         var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
-        readings.offsetsToCommit(readings.partitions())
+        readPositions
+                .offsetsToCommit(readPositions.partitions())
                 .forEach(
                         (partition, offset) ->
                                 offsets.put(
                                         partition,
-                                        readings.markedOffset(memberId, partition, offset)));
+                                        readPositions.markedOffset(memberId, partition, offset)));
         committing = new TreeMap<>(offsets);
         var identity =
                 new ClassicRequest.MemberIdentity(
@@ -233,7 +236,7 @@ final class SimHeartbeatMember extends SimGroupClient {
     private void checkLiveness() {
         var state = simulation.checker().members(profile.group()).get(memberId);
         boolean hasNothingToReport =
-                readings.partitions().equals(reported)
+                readPositions.partitions().equals(reported)
                         && (pending == null || pending.equals(reported));
         boolean isAwaited = state != null && state.epoch() == epoch && state.hasPendingRevocation();
         stalledHeartbeats = hasNothingToReport && isAwaited ? stalledHeartbeats + 1 : 0;
@@ -268,7 +271,7 @@ final class SimHeartbeatMember extends SimGroupClient {
         if (request != null) {
             request.breakConnection(0, 0);
         }
-        readings.stopReading(readings.partitions());
+        readPositions.stopReading(readPositions.partitions());
         pending = null;
         isClosing = true;
         var leaving = memberId;

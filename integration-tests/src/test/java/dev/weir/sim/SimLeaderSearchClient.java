@@ -39,7 +39,7 @@ final class SimLeaderSearchClient {
     private boolean isServed;
     private boolean isHeld;
     private boolean isIdle;
-    private boolean isAsleep;
+    private boolean isNodePaused;
     private long sentAtMs;
     private long failedAtMs;
 
@@ -85,7 +85,7 @@ final class SimLeaderSearchClient {
     }
 
     private void check() {
-        isAsleep = false;
+        isNodePaused = false;
         switch (search.next(simulation.leadership(), engine.nowMs())) {
             case Step.Send(var leader) -> send(leader);
             case Step.Wait(long ms) -> {
@@ -106,13 +106,13 @@ final class SimLeaderSearchClient {
 
     /// Schedules the next check. Rarely the check is six seconds late, as if the node had paused.
     private void checkAfter(long ms) {
-        isAsleep = target == null && engine.nextInt(3_000) == 0;
-        if (isAsleep) {
+        isNodePaused = target == null && engine.nextInt(3_000) == 0;
+        if (isNodePaused) {
             simulation.counters().lateChecks++;
         }
         int number = ++checks;
         engine.schedule(
-                isAsleep ? 6_000 : ms,
+                isNodePaused ? 6_000 : ms,
                 "check",
                 () -> {
                     if (checks == number) {
@@ -157,18 +157,18 @@ final class SimLeaderSearchClient {
             if (leader.epoch() < epochKnown) {
                 simulation.counters().staleImages++;
             }
-            long soonMs =
+            long maxDelayMs =
                     target == null
                             ? LeaderRetryPolicy.POLL_INTERVAL_MS
                             : LeaderRetryPolicy.LEADER_CHECK_INTERVAL_MS;
             int startedAt = attempts;
-            engine.schedule(soonMs + 1, "soon", () -> checkRequested(leader, startedAt));
+            engine.schedule(maxDelayMs + 1, "soon", () -> checkRequested(leader, startedAt));
         }
     }
 
     private void checkRequested(Leadership.Leader leader, int startedAt) {
         boolean isOpen =
-                attempts == startedAt && !isAsleep && simulation.leadership().equals(leader);
+                attempts == startedAt && !isNodePaused && simulation.leadership().equals(leader);
         boolean isCurrentTarget = target != null && target.nodeId() == leader.nodeId();
         require(
                 !isOpen || isCurrentTarget || !isNewLeader(leader),

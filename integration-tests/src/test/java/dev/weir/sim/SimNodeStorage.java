@@ -63,8 +63,8 @@ final class SimNodeStorage implements PartitionRegistry {
     private final SimNode node;
     private final LogDirectory directory;
     private final RunningMarker marker;
-    private final RunningMarker.PreviousShutdown previousStop;
-    private final List<UUID> users;
+    private final RunningMarker.PreviousShutdown previousShutdown;
+    private final List<UUID> recentIncarnations;
     private final OffsetCheckpoint highWatermarkFile;
     private final Map<TopicIdPartition, Long> highWatermarks;
     private final PartitionContext services;
@@ -105,16 +105,16 @@ final class SimNodeStorage implements PartitionRegistry {
                         PATH,
                         directory.directoryId(),
                         new BootId("boot-" + node.boot()));
-        previousStop = marker.previousShutdown();
-        users = marker.markStarted(node.incarnation());
+        previousShutdown = marker.previousShutdown();
+        recentIncarnations = marker.markStarted(node.incarnation());
         highWatermarkFile = OffsetCheckpoint.highWatermarks(directory.disk(), PATH);
         highWatermarks = highWatermarkFile.read().orEmpty();
         segmentBytes = engine.pick(1 << 10, 4 << 10, 16 << 10);
         // Retention is enabled in some seeds. The independent draw leaves the other seeds
         // unchanged.
-        var isRemoving = engine.independentRandom(3).nextInt(4) == 0;
+        var hasRetention = engine.independentRandom(3).nextInt(4) == 0;
         retention =
-                isRemoving ? new RetentionPolicy(-1, 2L * segmentBytes) : RetentionPolicy.FOREVER;
+                hasRetention ? new RetentionPolicy(-1, 2L * segmentBytes) : RetentionPolicy.FOREVER;
         var clocks = new Clocks(() -> node.monotonicMs() * 1_000_000, node::wallMs);
         services =
                 new PartitionContext(
@@ -144,7 +144,7 @@ final class SimNodeStorage implements PartitionRegistry {
                                 this::onLogFailure)
                         : null;
         tick();
-        if (isRemoving) {
+        if (hasRetention) {
             applyRetention();
         }
         engine.scheduleOn(node, 200 + engine.nextInt(800), "recovery point", this::checkpoint);
@@ -215,12 +215,12 @@ final class SimNodeStorage implements PartitionRegistry {
 
     /// Returns whether the page cache of the last registered incarnation is intact.
     boolean isSameBoot() {
-        return previousStop != RunningMarker.PreviousShutdown.MACHINE_CRASH;
+        return previousShutdown != RunningMarker.PreviousShutdown.MACHINE_CRASH;
     }
 
     /// Returns the incarnations that may have been the last to register with this directory.
-    List<UUID> users() {
-        return users;
+    List<UUID> recentIncarnations() {
+        return recentIncarnations;
     }
 
     /// Returns whether the directory's contents are unverified, as they are when it returns to
@@ -235,8 +235,8 @@ final class SimNodeStorage implements PartitionRegistry {
         isUnproven = true;
     }
 
-    RunningMarker.PreviousShutdown previousStop() {
-        return previousStop;
+    RunningMarker.PreviousShutdown previousShutdown() {
+        return previousShutdown;
     }
 
     void onRegistered() {

@@ -30,7 +30,7 @@ final class SimRepairFetcher {
 
     private final ClusterSimulation simulation;
     private final SimNode node;
-    private final long life;
+    private final long runId;
     private final Map<Request, CachedResponse> responses = new HashMap<>();
     private final Set<Request> inFlight = new HashSet<>();
     private Runnable onResponse = () -> {};
@@ -39,7 +39,7 @@ final class SimRepairFetcher {
     SimRepairFetcher(ClusterSimulation simulation, SimNode node) {
         this.simulation = simulation;
         this.node = node;
-        this.life = node.runId();
+        this.runId = node.runId();
     }
 
     /// Sets the listener that runs when a read for a repair has succeeded or failed.
@@ -137,7 +137,7 @@ final class SimRepairFetcher {
                         node,
                         "repair response",
                         () -> {
-                            if (node.runId() == life) {
+                            if (node.runId() == runId) {
                                 arrival.run();
                             }
                         });

@@ -63,7 +63,7 @@ class SimulatorTest {
     /// restored voter that had not yet been found stale.
     @ParameterizedTest
     @ValueSource(longs = {2034, 13018, 13246})
-    void voterSeedsThatFoundBugsHold(long seed) {
+    void voterInvariantsHoldInRegressionSeeds(long seed) {
         assertThat(SimulationScenario.VOTERS.run(seed, false).violation()).isNull();
     }
 
@@ -71,7 +71,7 @@ class SimulatorTest {
     /// for 14192, where a restored disk has more records than were committed.
     @ParameterizedTest
     @ValueSource(longs = {2009, 7711, 9340, 11084, 13247, 14192, 16051})
-    void clusterSeedsThatFoundBugsHold(long seed) {
+    void clusterInvariantsHoldInRegressionSeeds(long seed) {
         assertThat(SimulationScenario.CLUSTER.run(seed, false).violation()).isNull();
     }
 

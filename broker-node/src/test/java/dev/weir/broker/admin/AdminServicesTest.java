@@ -49,7 +49,7 @@ class AdminServicesTest {
     @TempDir private Path directory;
 
     private final List<ControllerCommand> submitted = new ArrayList<>();
-    private final AppliedOffsetTracker followed = new AppliedOffsetTracker();
+    private final AppliedOffsetTracker appliedOffsets = new AppliedOffsetTracker();
     private AdminServices services;
 
     @BeforeEach
@@ -60,7 +60,7 @@ class AdminServicesTest {
         services =
                 AdminServices.of(
                         new StubController(image),
-                        followed,
+                        appliedOffsets,
                         new AccessControl(Authorizer.ALLOW_ALL),
                         new ApiLimits(1, 1, 1, 1, 1, 1, MAX_PARTITIONS, 1),
                         new EffectiveConfigs(
@@ -75,10 +75,10 @@ class AdminServicesTest {
                         .create(topic("t", 3), TestCallers.ANONYMOUS)
                         .toCompletableFuture();
 
-        followed.advance(COMMITTED_AT - 1);
+        appliedOffsets.advance(COMMITTED_AT - 1);
         assertThat(created).isNotDone();
 
-        followed.advance(COMMITTED_AT);
+        appliedOffsets.advance(COMMITTED_AT);
         assertThat(created.join().metadataOffset()).isEqualTo(COMMITTED_AT);
         assertThat(created.join().result().name()).isEqualTo("t");
     }
@@ -132,9 +132,9 @@ class AdminServicesTest {
         @Override
         public CompletionStage<CommandOutcome> submit(ControllerCommand command, Duration timeout) {
             submitted.add(command);
-            var ordered = (ControllerCommand.Attributed) command;
-            assertThat(ordered.author().principal()).isEqualTo("anonymous");
-            var createTopic = (ControllerCommand.CreateTopic) ordered.command();
+            var attributed = (ControllerCommand.Attributed) command;
+            assertThat(attributed.author().principal()).isEqualTo("anonymous");
+            var createTopic = (ControllerCommand.CreateTopic) attributed.command();
             return CompletableFuture.completedStage(
                     new CommandOutcome.Committed(
                             new CommandResult.TopicCreatedOrAltered(

@@ -164,8 +164,8 @@ class ForwardedProduceTest {
     private RecordingListener send(ByteBuffer batch, long timeoutMs) {
         var listener = new RecordingListener();
         long deadlineMs = StreamTimer.nowMs() + timeoutMs;
-        var terms = new ProduceSession.Options(Acks.ALL, OptionalInt.empty(), deadlineMs);
-        session.append(topic(), partition.partition(), batch, terms, listener);
+        var options = new ProduceSession.Options(Acks.ALL, OptionalInt.empty(), deadlineMs);
+        session.append(topic(), partition.partition(), batch, options, listener);
         return listener;
     }
 

@@ -118,9 +118,9 @@ class GroupApiErrorsTest {
                                                         .build()))
                 .isInstanceOfSatisfying(
                         StatusRuntimeException.class,
-                        refused ->
+                        rejected ->
                                 rejection[0] =
-                                        ApiErrorMapper.toError(StatusProto.fromThrowable(refused))
+                                        ApiErrorMapper.toError(StatusProto.fromThrowable(rejected))
                                                 .reason());
         return rejection[0];
     }

@@ -28,7 +28,7 @@ class ErrorsDocTest {
 
     /// The error reasons that a single node cannot return in a test, each with an explanation.
     /// Every other reason must appear in a test that runs a node.
-    private static final Map<ErrorReason, String> NOT_SHOWN_BY_ONE_NODE =
+    private static final Map<ErrorReason, String> UNREACHABLE_ON_ONE_NODE =
             new EnumMap<>(
                     Map.of(
                             ErrorReason.NOT_ENOUGH_REPLICAS,
@@ -56,7 +56,7 @@ class ErrorsDocTest {
                             "requires a bug, and known bugs are fixed"));
 
     static {
-        NOT_SHOWN_BY_ONE_NODE.put(
+        UNREACHABLE_ON_ONE_NODE.put(
                 ErrorReason.NODE_UNREACHABLE,
                 "requires a second node that is down; see RetentionCommandsTest");
     }
@@ -81,7 +81,7 @@ class ErrorsDocTest {
 
         assertThat(testsUsingNode().stream().anyMatch(expected))
                 .as("a test that runs a node and expects %s", reason)
-                .isEqualTo(!NOT_SHOWN_BY_ONE_NODE.containsKey(reason));
+                .isEqualTo(!UNREACHABLE_ON_ONE_NODE.containsKey(reason));
     }
 
     @Test

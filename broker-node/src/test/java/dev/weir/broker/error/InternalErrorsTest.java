@@ -49,14 +49,14 @@ class InternalErrorsTest {
         var router =
                 new PartitionRouter(
                         1, () -> ClusterImage.EMPTY, new EmptyPartitionRegistry(), access);
-        var senders = new ProduceService(router, null, RequestMeters.NONE);
+        var produceService = new ProduceService(router, null, RequestMeters.NONE);
         var encoder = new RecordSetEncoder(_ -> 1 << 20, System::currentTimeMillis);
-        var requests = new ProduceRequestDispatcher(senders, encoder, RequestMeters.NONE);
+        var requests = new ProduceRequestDispatcher(produceService, encoder, RequestMeters.NONE);
         var received = new ArrayList<String>();
 
         requests.produce(
                 ProduceRequest.newBuilder().setTopic(TestApiClient.topic("t")).build(),
-                senders.openSession(TestCallers.node()),
+                produceService.openSession(TestCallers.node()),
                 RequestContext.NO_DEADLINE,
                 new ProduceResponseCallback() {
                     @Override

@@ -72,11 +72,11 @@ class KafkaApiDocTest {
                 write(part, socket);
             }
             var in = new DataInputStream(socket.getInputStream());
-            var answer = new byte[in.readInt()];
-            in.readFully(answer);
+            var responseBytes = new byte[in.readInt()];
+            in.readFully(responseBytes);
             var response = new ApiVersionsResponseData();
             KafkaFrameCodec.decodeResponse(
-                    ByteBuffer.wrap(answer), KafkaApi.API_VERSIONS, version, response);
+                    ByteBuffer.wrap(responseBytes), KafkaApi.API_VERSIONS, version, response);
             return response;
         }
     }

@@ -56,12 +56,12 @@ class KafkaClientVersionsTest {
             thread.setContextClassLoader(isolated);
             try {
                 @SuppressWarnings("unchecked")
-                var program =
+                var application =
                         (UnaryOperator<String>)
                                 isolated.loadClass(KafkaSmokeApplication.class.getName())
                                         .getConstructor()
                                         .newInstance();
-                assertThat(program.apply("127.0.0.1:" + node.node().port()))
+                assertThat(application.apply("127.0.0.1:" + node.node().port()))
                         .isEqualTo("200 read, 200 committed");
             } finally {
                 thread.setContextClassLoader(before);

@@ -114,7 +114,7 @@ public final class NodeInfoClient {
         var observer = new ResponseObserver<Q, A>(mapper, new CompletableFuture<>());
         var channel = forwarding.peers().channelTo(nodeId);
         if (channel.isEmpty()) {
-            observer.answer.complete(Optional.empty());
+            observer.result.complete(Optional.empty());
         } else {
             var node =
                     ClientInterceptors.intercept(
@@ -125,7 +125,7 @@ public final class NodeInfoClient {
             // cancel this one.
             Context.ROOT.run(() -> remoteQuery.send(node, observer));
         }
-        return observer.answer;
+        return observer.result;
     }
 
     private static final class TimeoutInterceptor implements ClientInterceptor {
@@ -139,17 +139,17 @@ public final class NodeInfoClient {
     }
 
     private record ResponseObserver<Q, A>(
-            Function<Q, A> mapper, CompletableFuture<Optional<A>> answer)
+            Function<Q, A> mapper, CompletableFuture<Optional<A>> result)
             implements StreamObserver<Q> {
 
         @Override
         public void onNext(Q response) {
-            answer.complete(Optional.of(mapper.apply(response)));
+            result.complete(Optional.of(mapper.apply(response)));
         }
 
         @Override
         public void onError(Throwable failure) {
-            answer.complete(Optional.empty());
+            result.complete(Optional.empty());
         }
 
         @Override

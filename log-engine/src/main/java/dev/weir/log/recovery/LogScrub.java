@@ -33,7 +33,7 @@ public final class LogScrub {
 
     /// The number of bytes verified at a time. After a mismatch, each index interval in that range
     /// is verified separately.
-    private static final int LOOK_BYTES = 256 << 10;
+    private static final int SCAN_CHUNK_BYTES = 256 << 10;
 
     private final PartitionFiles files;
     private final Supplier<SegmentList> segments;
@@ -117,14 +117,14 @@ public final class LogScrub {
         }
         var segment = found.get();
         try {
-            return new Look(segment, options).run();
+            return new SegmentScan(segment, options).run();
         } finally {
             segment.release();
         }
     }
 
     /// One scan of one segment.
-    private final class Look {
+    private final class SegmentScan {
 
         private final LogSegment segment;
         private final Options options;
@@ -136,20 +136,21 @@ public final class LogScrub {
         /// Start positions of the pages that could not be read.
         private final Set<Long> unreadable = new HashSet<>();
 
-        Look(LogSegment segment, Options options) {
+        SegmentScan(LogSegment segment, Options options) {
             this.segment = segment;
             this.options = options;
-            this.buffer = ByteBuffer.allocateDirect(Math.min(LOOK_BYTES, segment.sizeBytes()));
+            this.buffer =
+                    ByteBuffer.allocateDirect(Math.min(SCAN_CHUNK_BYTES, segment.sizeBytes()));
         }
 
         ScanResult run() {
             var before = segment.corruptionCount();
-            for (var next = next(0, LOOK_BYTES); next.isPresent(); ) {
+            for (var next = next(0, SCAN_CHUNK_BYTES); next.isPresent(); ) {
                 var part = next.get();
                 next =
                         next(
-                                isAsWritten(part) ? part.to().position() : mendWithin(part),
-                                LOOK_BYTES);
+                                readAndVerify(part) ? part.to().position() : repairWithin(part),
+                                SCAN_CHUNK_BYTES);
             }
             if (corruptRanges > repairedRanges) {
                 segment.markCorrupt();
@@ -163,7 +164,7 @@ public final class LogScrub {
             return SegmentRange.covering(segment, position, position + bytes);
         }
 
-        private boolean isAsWritten(SegmentRange part) {
+        private boolean readAndVerify(SegmentRange part) {
             if (buffer.capacity() < part.sizeBytes()) {
                 buffer = ByteBuffer.allocateDirect(part.sizeBytes());
             }
@@ -177,16 +178,16 @@ public final class LogScrub {
         /// Verifies each index interval of a corrupt range and repairs those that do not match.
         ///
         /// @return the position up to which the segment has been examined
-        private int mendWithin(SegmentRange damaged) {
-            var at = damaged.from().position();
-            while (at < damaged.to().position()) {
+        private int repairWithin(SegmentRange corrupt) {
+            var at = corrupt.from().position();
+            while (at < corrupt.to().position()) {
                 var one = next(at, 1).orElse(null);
                 if (one == null) {
-                    return damaged.to().position(); // The segment was truncated concurrently.
+                    return corrupt.to().position(); // The segment was truncated concurrently.
                 }
                 // Skip data below the log start offset, which is never read and which no replica
                 // serves.
-                if (one.to().offset() > options.startOffset() && !isAsWritten(one)) {
+                if (one.to().offset() > options.startOffset() && !readAndVerify(one)) {
                     at = repairFrom(one);
                 } else {
                     at = one.to().position();
@@ -207,12 +208,12 @@ public final class LogScrub {
                 var part = last;
                 var copy =
                         isComplete
-                                ? copy(part).filter(it -> isProved(part, it))
+                                ? copy(part).filter(it -> verifyCopy(part, it))
                                 : Optional.<ByteBuffer>empty();
                 isComplete = copy.isPresent();
                 if (isComplete) {
                     copies.add(copy.orElseThrow());
-                    DamagedBytes.keep(files, part, buffer, options.nowMs());
+                    CorruptBytesArchive.save(files, part, buffer, options.nowMs());
                 }
                 int end = part.to().position();
                 var following = splitsUnreadablePage(end) ? next(end, 1).orElse(null) : null;
@@ -220,7 +221,7 @@ public final class LogScrub {
                     break;
                 }
                 last = following;
-                var _ = isAsWritten(last);
+                var _ = readAndVerify(last);
             }
             var range = new SegmentRange(first.from(), last.to());
             corruptRanges++;
@@ -252,10 +253,10 @@ public final class LogScrub {
             segment.file().write(from - before, bytes.clear());
             segment.file().flush();
             unreadable.removeIf(page -> page >= from - before && page < to);
-            return next(from, range.sizeBytes()).filter(this::isAsWritten).isPresent();
+            return next(from, range.sizeBytes()).filter(this::readAndVerify).isPresent();
         }
 
-        private boolean isProved(SegmentRange part, ByteBuffer copy) {
+        private boolean verifyCopy(SegmentRange part, ByteBuffer copy) {
             if (!part.isIntactFrom(options.startOffset(), copy)) {
                 return part.matchesExceptChecksums(buffer, copy)
                         && segment.rebuildChecksums(part, copy);
@@ -269,12 +270,12 @@ public final class LogScrub {
 
         private Optional<ByteBuffer> copy(SegmentRange part) {
             var copy = ByteBuffer.allocate(part.sizeBytes());
-            var offset = takeUnread(part.from().offset(), copy);
+            var offset = copyBatchesBelowStart(part.from().offset(), copy);
             while (copy.hasRemaining()) {
                 // A batch can contain the start offset, and replicas reject offsets below it.
                 long readOffset = Math.max(offset, options.startOffset());
                 var read = options.repairReader().read(readOffset, copy.remaining()).orElse(null);
-                var next = read == null ? offset : take(read, offset, copy);
+                var next = read == null ? offset : appendValidBatches(read, offset, copy);
                 if (next == offset) {
                     return Optional.empty();
                 }
@@ -285,7 +286,7 @@ public final class LogScrub {
 
         /// Copies the local batches below the log start offset, which no replica serves, and
         /// returns the offset after them.
-        private long takeUnread(long offset, ByteBuffer copy) {
+        private long copyBatchesBelowStart(long offset, ByteBuffer copy) {
             var next = offset;
             for (var at = 0;
                     BatchValidator.checkStoredHeader(buffer, at, buffer.limit() - at)
@@ -301,7 +302,7 @@ public final class LogScrub {
 
         /// Appends the valid batches of `read` that fit to `copy`. Returns the next offset to read,
         /// which is `offset` if none was appended.
-        private long take(ByteBuffer read, long offset, ByteBuffer copy) {
+        private long appendValidBatches(ByteBuffer read, long offset, ByteBuffer copy) {
             var next = offset;
             for (var at = read.position(); at < read.limit(); ) {
                 if (!(BatchValidator.checkStored(read, at, read.limit() - at)
@@ -320,14 +321,14 @@ public final class LogScrub {
 
     /// Saves corrupt bytes in separate `.damaged` files before they are overwritten, so that an
     /// operator can examine the corruption.
-    private static final class DamagedBytes {
+    private static final class CorruptBytesArchive {
 
         private static final String SUFFIX = ".damaged";
-        private static final int FILES_MAX = 16;
-        private static final int BYTES_MAX = 1 << 20;
-        private static final long KEPT_MS = 7L * 24 * 60 * 60 * 1_000;
+        private static final int MAX_FILES = 16;
+        private static final int MAX_BYTES = 1 << 20;
+        private static final long RETENTION_MS = 7L * 24 * 60 * 60 * 1_000;
 
-        static void keep(PartitionFiles files, SegmentRange part, ByteBuffer bytes, long nowMs) {
+        static void save(PartitionFiles files, SegmentRange part, ByteBuffer bytes, long nowMs) {
             var disk = files.context().disk();
             try {
                 var kept =
@@ -335,11 +336,11 @@ public final class LogScrub {
                                 .filter(path -> path.toString().endsWith(SUFFIX))
                                 .toList();
                 for (var path : kept) {
-                    if (nowMs - keptSinceMs(path.getFileName().toString()) > KEPT_MS) {
+                    if (nowMs - savedAtMs(path.getFileName().toString()) > RETENTION_MS) {
                         disk.delete(path);
                     }
                 }
-                if (kept.size() >= FILES_MAX) {
+                if (kept.size() >= MAX_FILES) {
                     return;
                 }
                 var name = "%020d.%d%s".formatted(part.from().offset(), nowMs, SUFFIX);
@@ -349,7 +350,7 @@ public final class LogScrub {
                 }
                 try (var file = disk.create(path)) {
                     var shown = bytes.duplicate();
-                    file.write(0, shown.limit(Math.min(shown.limit(), BYTES_MAX)));
+                    file.write(0, shown.limit(Math.min(shown.limit(), MAX_BYTES)));
                     file.flush();
                 }
             } catch (LogException.DiskFullException
@@ -359,7 +360,7 @@ public final class LogScrub {
             }
         }
 
-        private static long keptSinceMs(String name) {
+        private static long savedAtMs(String name) {
             var parts = List.of(name.split("\\."));
             try {
                 return Long.parseLong(parts.get(parts.size() - 2));

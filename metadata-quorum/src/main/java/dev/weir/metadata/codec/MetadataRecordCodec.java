@@ -104,13 +104,13 @@ public final class MetadataRecordCodec {
                             MetadataRecordType.BROKER_REGISTERED,
                             MetadataProtoConverter.proto(registration));
             case BrokerFenced(var nodeId, var number) ->
-                    envelope(MetadataRecordType.BROKER_FENCED, named(nodeId, number));
+                    envelope(MetadataRecordType.BROKER_FENCED, brokerRef(nodeId, number));
             case BrokerUnfenced(var nodeId, var number) ->
-                    envelope(MetadataRecordType.BROKER_UNFENCED, named(nodeId, number));
+                    envelope(MetadataRecordType.BROKER_UNFENCED, brokerRef(nodeId, number));
             case BrokerShutdownStarted(var nodeId, var number) ->
-                    envelope(MetadataRecordType.BROKER_SHUTDOWN_STARTED, named(nodeId, number));
+                    envelope(MetadataRecordType.BROKER_SHUTDOWN_STARTED, brokerRef(nodeId, number));
             case BrokerRemoved(var nodeId, var number) ->
-                    envelope(MetadataRecordType.BROKER_REMOVED, named(nodeId, number));
+                    envelope(MetadataRecordType.BROKER_REMOVED, brokerRef(nodeId, number));
             case DirectoryFailed(var nodeId, var directoryId) ->
                     envelope(
                             MetadataRecordType.DIRECTORY_FAILED,
@@ -157,7 +157,7 @@ public final class MetadataRecordCodec {
                 .build();
     }
 
-    private static BrokerRef named(int nodeId, long registrationNumber) {
+    private static BrokerRef brokerRef(int nodeId, long registrationNumber) {
         return BrokerRef.newBuilder()
                 .setNodeId(nodeId)
                 .setRegistrationNumber(registrationNumber)

@@ -75,7 +75,7 @@ final class MetadataRecordDecoder {
                         MetadataProtoConverter.record(
                                 parse(dev.weir.metadata.v1.BrokerRegistered.parser(), body));
                 case BROKER_FENCED, BROKER_UNFENCED, BROKER_SHUTDOWN_STARTED, BROKER_REMOVED ->
-                        brokerNamed(type, parse(BrokerRef.parser(), body));
+                        brokerRecord(type, parse(BrokerRef.parser(), body));
                 case DIRECTORY_FAILED -> {
                     var proto = parse(DirectoryRef.parser(), body);
                     yield new DirectoryFailed(proto.getNodeId(), id(proto.getDirectoryId()));
@@ -106,7 +106,7 @@ final class MetadataRecordDecoder {
                 id(proto.getDirectoryId()));
     }
 
-    private static MetadataRecord brokerNamed(MetadataRecordType type, BrokerRef proto) {
+    private static MetadataRecord brokerRecord(MetadataRecordType type, BrokerRef proto) {
         var nodeId = proto.getNodeId();
         var number = proto.getRegistrationNumber();
         return switch (type) {

@@ -335,8 +335,9 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
                             "This node is now the active controller: term={} activationId={}",
                             activated.term(),
                             activated.activationId());
-            case ControllerEffect.Deactivated renounced ->
-                    LOG.info("This node's controller is no longer active: {}", renounced.reason());
+            case ControllerEffect.Deactivated deactivated ->
+                    LOG.info(
+                            "This node's controller is no longer active: {}", deactivated.reason());
             case ControllerEffect.SessionEnded(var nodeId, var incarnation, var cause) ->
                     LOG.info(
                             "The session of broker {} has ended because {}: incarnation={}",
@@ -403,13 +404,13 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
                 .name("weir-identify")
                 .start(
                         () -> {
-                            IdentityProbeResult occupant = new IdentityProbeResult.Unknown();
+                            IdentityProbeResult result = new IdentityProbeResult.Unknown();
                             try {
-                                occupant = identityProbe.identify(target.endpoint());
+                                result = identityProbe.identify(target.endpoint());
                             } finally {
                                 enqueue(
                                         new ControllerEvent.IdentifyFinished(
-                                                target.probeId(), occupant));
+                                                target.probeId(), result));
                             }
                         });
     }

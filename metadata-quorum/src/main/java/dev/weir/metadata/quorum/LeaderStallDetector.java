@@ -102,7 +102,7 @@ final class LeaderStallDetector {
     }
 
     /// Returns whether this node was the leader at the last check.
-    boolean isWatching() {
+    boolean wasLeader() {
         return leaderSinceMs != NEVER;
     }
 

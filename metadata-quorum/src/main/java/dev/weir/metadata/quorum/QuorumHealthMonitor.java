@@ -110,7 +110,7 @@ final class QuorumHealthMonitor implements AutoCloseable {
             var _ =
                     leaderTimer.schedule(
                             this::runLeaderCheck,
-                            stallDetector.isWatching() || log.leaderHint().isEmpty()
+                            stallDetector.wasLeader() || log.leaderHint().isEmpty()
                                     ? CHECK_LEADER_MS
                                     : CHECK_MS,
                             TimeUnit.MILLISECONDS);

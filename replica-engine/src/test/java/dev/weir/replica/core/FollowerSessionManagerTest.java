@@ -38,7 +38,8 @@ class FollowerSessionManagerTest {
                 NODE, leaderEpoch, partitionEpoch, List.of(NODE, OTHER), List.of(NODE, OTHER));
     }
 
-    private static PartitionAssignment otherIs(UUID incarnation, int partitionEpoch) {
+    private static PartitionAssignment withFollowerIncarnation(
+            UUID incarnation, int partitionEpoch) {
         return new PartitionAssignment(
                 NODE,
                 1,
@@ -53,7 +54,7 @@ class FollowerSessionManagerTest {
     }
 
     /// Appends three records to the leader's log without flushing them.
-    private void threeRecords() {
+    private void appendThreeRecords() {
         leader.produce("a", plain(3), Acks.ALL);
     }
 
@@ -67,7 +68,7 @@ class FollowerSessionManagerTest {
 
     @Test
     void pushesFromFollowerLogEnd() {
-        threeRecords();
+        appendThreeRecords();
 
         leader.open(OTHER, 7, 1, 2, 1);
 
@@ -79,7 +80,7 @@ class FollowerSessionManagerTest {
 
     @Test
     void sendsDivergedToDivergedFollowerWithoutPushing() {
-        threeRecords();
+        appendThreeRecords();
 
         leader.open(OTHER, 7, 1, 5, 1);
 
@@ -170,7 +171,7 @@ class FollowerSessionManagerTest {
 
     @Test
     void newSessionClearsFollowerOffsets() {
-        threeRecords();
+        appendThreeRecords();
         leader.open(OTHER, 7, 1, 0, -1);
         leader.ack(OTHER, 7, 1, 3, 3);
 
@@ -184,7 +185,7 @@ class FollowerSessionManagerTest {
 
     @Test
     void newLeaderEpochClearsFollowerOffsets() {
-        threeRecords();
+        appendThreeRecords();
         leader.open(OTHER, 7, 1, 0, -1);
         leader.ack(OTHER, 7, 1, 3, 3);
 
@@ -197,11 +198,11 @@ class FollowerSessionManagerTest {
 
     @Test
     void clearsOffsetsOfReplacedIncarnation() {
-        threeRecords();
+        appendThreeRecords();
         leader.open(OTHER, 7, 1, 0, -1);
         leader.ack(OTHER, 7, 1, 3, 3);
 
-        leader.image(otherIs(NEXT_INCARNATION, 1), config(Durability.FSYNC, 1));
+        leader.image(withFollowerIncarnation(NEXT_INCARNATION, 1), config(Durability.FSYNC, 1));
         leader.flush();
 
         assertThat(leader.highWatermark()).isZero();
@@ -211,7 +212,7 @@ class FollowerSessionManagerTest {
 
     @Test
     void ignoresAckOfOtherSession() {
-        threeRecords();
+        appendThreeRecords();
         leader.flush();
         leader.open(OTHER, 7, 1, 3, 1);
         leader.open(OTHER, 8, 1, 1, 1);
@@ -223,7 +224,7 @@ class FollowerSessionManagerTest {
 
     @Test
     void ignoresAckOfOtherIncarnation() {
-        threeRecords();
+        appendThreeRecords();
         leader.flush();
         leader.open(OTHER, 7, 1, 0, -1);
 
@@ -237,7 +238,7 @@ class FollowerSessionManagerTest {
 
     @Test
     void ignoresAckAfterDiverged() {
-        threeRecords();
+        appendThreeRecords();
         leader.flush();
         leader.open(OTHER, 7, 1, 5, 1);
 
@@ -260,7 +261,7 @@ class FollowerSessionManagerTest {
 
     @Test
     void rejectsAckBeyondLeaderLogEnd() {
-        threeRecords();
+        appendThreeRecords();
         leader.flush();
         leader.open(OTHER, 7, 1, 0, -1);
 
@@ -274,7 +275,7 @@ class FollowerSessionManagerTest {
 
     @Test
     void keepsAckedOffsetsAfterLinkBreaks() {
-        threeRecords();
+        appendThreeRecords();
         leader.open(OTHER, 7, 1, 0, -1);
         leader.ack(OTHER, 7, 1, 3, 3);
 
@@ -305,7 +306,7 @@ class FollowerSessionManagerTest {
 
     @Test
     void ackAdvancesPushWindow() {
-        threeRecords();
+        appendThreeRecords();
         leader.open(OTHER, 7, 1, 0, -1);
 
         leader.ack(OTHER, 7, 1, 2, 0);
@@ -318,7 +319,7 @@ class FollowerSessionManagerTest {
     void forcesPushToIdleLaggingFollower() {
         leader.open(OTHER, 7, 1, 0, -1);
         leader.ack(OTHER, 7, 1, 0, 0);
-        threeRecords();
+        appendThreeRecords();
         leader.flush();
 
         leader.tick(FollowerSessionManager.IDLE_PUSH_MS - 1);
@@ -333,7 +334,7 @@ class FollowerSessionManagerTest {
     @Test
     void stopsPushingOnceHighWatermarkIsAcknowledged() {
         leader.open(OTHER, 7, 1, 0, -1);
-        threeRecords();
+        appendThreeRecords();
         leader.flush();
         leader.ack(OTHER, 7, 1, 3, 3);
         assertThat(leader.highWatermark()).isEqualTo(3);
@@ -355,7 +356,7 @@ class FollowerSessionManagerTest {
     @Test
     void offlineReplicaIgnoresReplication() {
         leader.open(OTHER, 7, 1, 0, -1);
-        threeRecords();
+        appendThreeRecords();
 
         leader.step(new ReplicaEvent.Failed("disk", true));
         assertThat(leader.take(ReplicaEffect.StopPush.class)).hasSize(1);

@@ -50,7 +50,7 @@ class IsrExpansionBackoffTest {
                 config(Durability.FSYNC, 1));
     }
 
-    private void synced(int node, long session) {
+    private void syncFollower(int node, long session) {
         leader.open(node, session, 1, 0, -1);
         leader.ack(node, session, 1, 0, 0);
     }
@@ -91,8 +91,8 @@ class IsrExpansionBackoffTest {
 
     private void rejectOnce() {
         image(List.of(NODE, THIRD), true);
-        synced(THIRD, 7);
-        synced(OTHER, 7);
+        syncFollower(THIRD, 7);
+        syncFollower(OTHER, 7);
         assertThat(reject(List.of(NODE, THIRD))).containsExactly(NODE, OTHER, THIRD);
     }
 
@@ -123,7 +123,7 @@ class IsrExpansionBackoffTest {
     void reproposesFollowerWithNewSession() {
         rejectOnce();
 
-        synced(OTHER, 8);
+        syncFollower(OTHER, 8);
 
         assertThat(proposed()).containsExactly(List.of(NODE, OTHER, THIRD));
     }
@@ -142,7 +142,7 @@ class IsrExpansionBackoffTest {
     @Test
     void imageBeforeRejectionCausesNoBackoff() {
         image(List.of(NODE, THIRD), true);
-        synced(OTHER, 7);
+        syncFollower(OTHER, 7);
 
         image(List.of(NODE, THIRD), false);
         image(List.of(NODE, THIRD), true);
@@ -166,7 +166,7 @@ class IsrExpansionBackoffTest {
         image(List.of(NODE), true);
         leader.step(new ReplicaEvent.LinkBroken(OTHER, ReplicationLane.IN_SYNC));
         image(List.of(NODE), false);
-        synced(OTHER, 7);
+        syncFollower(OTHER, 7);
         leader.open(THIRD, 7, 1, ReplicationLane.IN_SYNC, 0, -1);
         image(List.of(NODE), true);
         // The first eligible follower is proposed immediately, and the second with the next

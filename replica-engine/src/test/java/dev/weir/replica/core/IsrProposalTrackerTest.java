@@ -54,7 +54,7 @@ class IsrProposalTrackerTest {
                 DeletionBoundary.NONE);
     }
 
-    private void syncedFollower(int node, long end) {
+    private void syncFollower(int node, long end) {
         leader.open(node, 7, 1, end, end == 0 ? -1 : 1);
         leader.ack(node, 7, 1, end, end);
     }
@@ -75,15 +75,15 @@ class IsrProposalTrackerTest {
 
     /// Starts with the leader and node 3 in the ISR, lets `OTHER` catch up, and returns the
     /// proposal to add it.
-    private ReplicaEffect.ProposeIsr joining() {
+    private ReplicaEffect.ProposeIsr proposeExpansion() {
         image(1, List.of(NODE, 3));
-        syncedFollower(3, 0);
-        syncedFollower(OTHER, 0);
+        syncFollower(3, 0);
+        syncFollower(OTHER, 0);
         return proposal();
     }
 
     /// Writes one record that the leader and node 3 have, but the joining follower lacks.
-    private void recordWithoutTheJoiner() {
+    private void writeWithoutJoiningFollower() {
         leader.produce("a", plain(1), Acks.ALL);
         leader.flush();
         leader.ack(3, 7, 1, 1, 1);
@@ -91,7 +91,7 @@ class IsrProposalTrackerTest {
 
     @Test
     void proposesCaughtUpFollowerWithIncarnations() {
-        var proposal = joining();
+        var proposal = proposeExpansion();
 
         assertThat(proposal.leaderEpoch()).isEqualTo(1);
         assertThat(proposal.partitionEpoch()).isEqualTo(1);
@@ -100,9 +100,9 @@ class IsrProposalTrackerTest {
 
     @Test
     void pendingMemberHoldsBackHighWatermark() {
-        joining();
+        proposeExpansion();
 
-        recordWithoutTheJoiner();
+        writeWithoutJoiningFollower();
 
         assertThat(leader.highWatermark()).isZero();
         leader.ack(OTHER, 7, 1, 1, 1);
@@ -111,8 +111,8 @@ class IsrProposalTrackerTest {
 
     @Test
     void rejectedProposalStaysPending() {
-        var proposal = joining();
-        recordWithoutTheJoiner();
+        var proposal = proposeExpansion();
+        writeWithoutJoiningFollower();
 
         leader.step(
                 new ReplicaEvent.IsrResponse(
@@ -126,8 +126,8 @@ class IsrProposalTrackerTest {
 
     @Test
     void timedOutProposalStaysPendingAndIsRetried() {
-        var proposal = joining();
-        recordWithoutTheJoiner();
+        var proposal = proposeExpansion();
+        writeWithoutJoiningFollower();
 
         leader.step(
                 new ReplicaEvent.IsrResponse(
@@ -143,7 +143,7 @@ class IsrProposalTrackerTest {
 
     @Test
     void retryKeepsOriginalIncarnation() {
-        var proposal = joining();
+        var proposal = proposeExpansion();
 
         leader.image(image(1, NEXT_INCARNATION, true), config(Durability.FSYNC, 1));
         leader.tick(IsrProposalTracker.RETRY_MS);
@@ -153,8 +153,8 @@ class IsrProposalTrackerTest {
 
     @Test
     void ineligibleMemberRejectionReproposesCommittedIsr() {
-        var proposal = joining();
-        recordWithoutTheJoiner();
+        var proposal = proposeExpansion();
+        writeWithoutJoiningFollower();
 
         leader.step(
                 new ReplicaEvent.IsrResponse(
@@ -178,7 +178,7 @@ class IsrProposalTrackerTest {
 
     @Test
     void ignoresRejectionOfEarlierProposal() {
-        var proposal = joining();
+        var proposal = proposeExpansion();
 
         leader.step(
                 new ReplicaEvent.IsrResponse(
@@ -190,7 +190,7 @@ class IsrProposalTrackerTest {
 
     @Test
     void acceptedProposalUpdatesIsr() {
-        var proposal = joining();
+        var proposal = proposeExpansion();
 
         leader.step(
                 new ReplicaEvent.IsrResponse(
@@ -199,7 +199,7 @@ class IsrProposalTrackerTest {
 
         assertThat(leader.replica.view().isr()).isEqualTo(ALL);
         assertThat(leader.replica.view().partitionEpoch()).isEqualTo(2);
-        recordWithoutTheJoiner();
+        writeWithoutJoiningFollower();
         assertThat(leader.highWatermark()).isZero();
     }
 
@@ -224,7 +224,7 @@ class IsrProposalTrackerTest {
 
     @Test
     void ignoresResponseWithStalePartitionEpoch() {
-        var proposal = joining();
+        var proposal = proposeExpansion();
         image(3, List.of(NODE, 3));
 
         leader.step(
@@ -238,7 +238,7 @@ class IsrProposalTrackerTest {
 
     @Test
     void ignoresImageOlderThanResponse() {
-        var proposal = joining();
+        var proposal = proposeExpansion();
         leader.step(
                 new ReplicaEvent.IsrResponse(
                         proposal.proposalNumber(),
@@ -252,7 +252,7 @@ class IsrProposalTrackerTest {
 
     @Test
     void ignoresResponseOfOtherLeaderEpoch() {
-        var proposal = joining();
+        var proposal = proposeExpansion();
         leader.image(assignment(NODE, 2, 4, ALL, List.of(NODE, 3)), config(Durability.FSYNC, 1));
 
         leader.step(
@@ -265,8 +265,8 @@ class IsrProposalTrackerTest {
 
     @Test
     void higherPartitionEpochClearsPendingProposal() {
-        joining();
-        recordWithoutTheJoiner();
+        proposeExpansion();
+        writeWithoutJoiningFollower();
         assertThat(leader.highWatermark()).isZero();
 
         image(2, List.of(NODE, 3));
@@ -276,8 +276,8 @@ class IsrProposalTrackerTest {
 
     @Test
     void samePartitionEpochKeepsPendingProposal() {
-        joining();
-        recordWithoutTheJoiner();
+        proposeExpansion();
+        writeWithoutJoiningFollower();
 
         image(1, List.of(NODE, 3));
 
@@ -289,11 +289,11 @@ class IsrProposalTrackerTest {
     @Test
     void doesNotAddFollowerBelowHighWatermark() {
         image(1, List.of(NODE, 3));
-        syncedFollower(3, 0);
-        recordWithoutTheJoiner();
+        syncFollower(3, 0);
+        writeWithoutJoiningFollower();
         assertThat(leader.highWatermark()).isEqualTo(1);
 
-        syncedFollower(OTHER, 0);
+        syncFollower(OTHER, 0);
         assertThat(proposals()).isEmpty();
         leader.ack(OTHER, 7, 1, 1, 1);
 
@@ -316,8 +316,8 @@ class IsrProposalTrackerTest {
     @Test
     void fsyncTopicRequiresDurableOffsetToJoin() {
         image(1, List.of(NODE, 3));
-        syncedFollower(3, 0);
-        recordWithoutTheJoiner();
+        syncFollower(3, 0);
+        writeWithoutJoiningFollower();
         leader.open(OTHER, 7, 1, 0, -1);
 
         leader.ack(OTHER, 7, 1, 1, 0);
@@ -330,7 +330,7 @@ class IsrProposalTrackerTest {
     @Test
     void doesNotAddFollowerWithoutAck() {
         image(1, List.of(NODE, 3));
-        syncedFollower(3, 0);
+        syncFollower(3, 0);
 
         leader.open(OTHER, 7, 1, 0, -1);
         leader.tick(50);
@@ -341,7 +341,7 @@ class IsrProposalTrackerTest {
     @Test
     void doesNotAddFollowerOnCatchUpLane() {
         image(1, List.of(NODE, 3));
-        syncedFollower(3, 0);
+        syncFollower(3, 0);
 
         leader.open(OTHER, 7, 1, ReplicationLane.CATCHING_UP, 0, -1);
         leader.ack(OTHER, 7, 1, 0, 0);
@@ -355,8 +355,8 @@ class IsrProposalTrackerTest {
     @Test
     void doesNotAddFollowerWithBrokenLink() {
         leader.image(image(1, incarnation(OTHER), false), config(Durability.FSYNC, 1));
-        syncedFollower(3, 0);
-        syncedFollower(OTHER, 0);
+        syncFollower(3, 0);
+        syncFollower(OTHER, 0);
         leader.step(new ReplicaEvent.LinkBroken(OTHER, ReplicationLane.IN_SYNC));
 
         leader.image(image(1, incarnation(OTHER), true), config(Durability.FSYNC, 1));
@@ -367,8 +367,8 @@ class IsrProposalTrackerTest {
     @Test
     void doesNotAddFencedFollower() {
         leader.image(image(1, incarnation(OTHER), false), config(Durability.FSYNC, 1));
-        syncedFollower(3, 0);
-        syncedFollower(OTHER, 0);
+        syncFollower(3, 0);
+        syncFollower(OTHER, 0);
         assertThat(proposals()).isEmpty();
 
         leader.image(image(1, incarnation(OTHER), true), config(Durability.FSYNC, 1));
@@ -380,8 +380,8 @@ class IsrProposalTrackerTest {
 
     private void allInSyncAndTwoRecords() {
         image(1, ALL);
-        syncedFollower(OTHER, 0);
-        syncedFollower(3, 0);
+        syncFollower(OTHER, 0);
+        syncFollower(3, 0);
         leader.produce("a", plain(2), Acks.ALL);
         leader.flush();
     }
@@ -414,8 +414,8 @@ class IsrProposalTrackerTest {
     @Test
     void keepsMembersWhoseDisksAreAsSlowAsTheLeaders() {
         image(1, ALL);
-        syncedFollower(OTHER, 0);
-        syncedFollower(3, 0);
+        syncFollower(OTHER, 0);
+        syncFollower(3, 0);
         leader.produce("a", plain(2), Acks.ALL);
 
         leader.tick(12_000);
@@ -489,8 +489,8 @@ class IsrProposalTrackerTest {
     @Test
     void idlePeriodDoesNotCountAsLag() {
         image(1, ALL);
-        syncedFollower(OTHER, 0);
-        syncedFollower(3, 0);
+        syncFollower(OTHER, 0);
+        syncFollower(3, 0);
 
         leader.nowMs += 100 * LAG_MS;
         leader.produce("a", plain(2), Acks.ALL);
@@ -510,8 +510,8 @@ class IsrProposalTrackerTest {
     @Test
     void durabilityChangeRestartsLagTime() {
         leader.image(assignment(NODE, 1, 1, ALL, ALL), config(Durability.REPLICATED, 1));
-        syncedFollower(OTHER, 0);
-        syncedFollower(3, 0);
+        syncFollower(OTHER, 0);
+        syncFollower(3, 0);
         leader.produce("a", plain(2), Acks.ALL);
         leader.ack(3, 7, 1, 2, 0);
         leader.ack(OTHER, 7, 1, 2, 0);
@@ -526,7 +526,7 @@ class IsrProposalTrackerTest {
     @Test
     void removesMemberThatNeverOpensSession() {
         image(1, ALL);
-        syncedFollower(3, 0);
+        syncFollower(3, 0);
         assertThat(leader.replica.view().wantsTicks()).isTrue();
 
         leader.tick(LAG_MS + 1);
@@ -553,8 +553,8 @@ class IsrProposalTrackerTest {
     @Test
     void doesNotReaddLaggingMemberWithoutProgress() {
         leader.image(assignment(NODE, 1, 1, ALL, ALL), config(Durability.FSYNC, 3));
-        syncedFollower(OTHER, 0);
-        syncedFollower(3, 0);
+        syncFollower(OTHER, 0);
+        syncFollower(3, 0);
         leader.produce("a", plain(2), Acks.ALL);
         leader.flush();
         leader.ack(3, 7, 1, 2, 2);

@@ -67,8 +67,8 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
                     var caller = CallerInterceptor.caller();
                     UnaryReadCall.validate(request);
                     var epoch = epoch(request.hasLeaderEpoch(), request.getLeaderEpoch());
-                    var subject =
-                            subject(
+                    var leaderTarget =
+                            resolveTarget(
                                     caller,
                                     new RequestTarget(
                                             request.getTopic(),
@@ -77,8 +77,9 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
                                             epoch),
                                     request.getMaxWaitMs());
                     var memory = context.memory().lease();
-                    var query = new ReadQuery(request, subject.errors(), responseObserver, memory);
-                    start(caller, subject, epoch, query, responseObserver, memory::close);
+                    var query =
+                            new ReadQuery(request, leaderTarget.errors(), responseObserver, memory);
+                    start(caller, leaderTarget, epoch, query, responseObserver, memory::close);
                 });
     }
 
@@ -90,8 +91,8 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
                 () -> {
                     var caller = CallerInterceptor.caller();
                     var epoch = epoch(request.hasLeaderEpoch(), request.getLeaderEpoch());
-                    var subject =
-                            subject(
+                    var leaderTarget =
+                            resolveTarget(
                                     caller,
                                     new RequestTarget(
                                             request.getTopic(),
@@ -102,10 +103,10 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
                     var query =
                             new ListOffsetsLeaderQuery(
                                     request,
-                                    subject.errors(),
+                                    leaderTarget.errors(),
                                     response -> respond(responseObserver, response),
                                     error -> reject(responseObserver, error));
-                    start(caller, subject, epoch, query, responseObserver, () -> {});
+                    start(caller, leaderTarget, epoch, query, responseObserver, () -> {});
                 });
     }
 
@@ -116,8 +117,8 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
                 () -> {
                     var caller = CallerInterceptor.caller();
                     RecordSearchCall.validate(request);
-                    var subject =
-                            subject(
+                    var leaderTarget =
+                            resolveTarget(
                                     caller,
                                     new RequestTarget(
                                             request.getTopic(),
@@ -127,10 +128,11 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
                                     0);
                     var memory = context.memory().lease();
                     var query =
-                            new SearchQuery(request, subject.errors(), responseObserver, memory);
+                            new SearchQuery(
+                                    request, leaderTarget.errors(), responseObserver, memory);
                     start(
                             caller,
-                            subject,
+                            leaderTarget,
                             OptionalInt.empty(),
                             query,
                             responseObserver,
@@ -191,7 +193,8 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
     private record RequestTarget(
             TopicRef topic, int partition, Operation operation, OptionalInt leaderEpoch) {}
 
-    private LeaderCall.Target subject(RequestContext caller, RequestTarget target, long waitMs) {
+    private LeaderCall.Target resolveTarget(
+            RequestContext caller, RequestTarget target, long waitMs) {
         var topic = context.router().topic(TopicRefs.key(target.topic), caller, target.operation);
         int partition = PartitionRouter.partition(topic, target.partition);
         long nowMs = StreamTimer.nowMs();
@@ -208,14 +211,14 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
     /// @param onEnded run when the response has been sent or the call is cancelled
     private <A> void start(
             RequestContext caller,
-            LeaderCall.Target subject,
+            LeaderCall.Target leaderTarget,
             OptionalInt epoch,
             LocalReplicaQuery<A> query,
             StreamObserver<A> responseObserver,
             Runnable onEnded) {
         var call =
                 new LeaderCall<>(
-                        context.forwarding(), context.router().partitions(), subject, query);
+                        context.forwarding(), context.router().partitions(), leaderTarget, query);
         var observer = (ServerCallStreamObserver<A>) responseObserver;
         observer.setOnCloseHandler(onEnded);
         observer.setOnCancelHandler(
@@ -225,7 +228,8 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
                     onEnded.run();
                 });
         if (caller.isForwarded()) {
-            query.execute(context.router().replica(subject.partition(), epoch), query::onRejected);
+            query.execute(
+                    context.router().replica(leaderTarget.partition(), epoch), query::onRejected);
         } else {
             call.start();
         }

@@ -58,7 +58,7 @@ final class JoinStreamProxy implements StreamObserver<JoinRequest>, OpenStreamRe
     private final RequestContext caller;
     private final ServerCallStreamObserver<JoinResponse> call;
     private final SerialExecutor serialExecutor = new SerialExecutor(Runnable::run);
-    private final LeaderRetryPolicy search = new LeaderRetryPolicy(StreamTimer.nowMs());
+    private final LeaderRetryPolicy retryPolicy = new LeaderRetryPolicy(StreamTimer.nowMs());
     private String group = "";
     private @Nullable ApiError lastError;
     private @Nullable Future<?> nextLookup;
@@ -218,7 +218,7 @@ final class JoinStreamProxy implements StreamObserver<JoinRequest>, OpenStreamRe
     private void onRouteFailed(ApiError error) {
         var noLeader = new Leadership.NoLeader(-1);
         if (!LeaderErrors.isLeadershipError(error.reason())
-                || search.next(noLeader, StreamTimer.nowMs()) instanceof Step.GiveUp) {
+                || retryPolicy.next(noLeader, StreamTimer.nowMs()) instanceof Step.GiveUp) {
             fail(error);
         } else if (!isEnded) {
             var _ = context.timers().schedule(ROUTE_BACKOFF_MS, this::route);
@@ -238,7 +238,7 @@ final class JoinStreamProxy implements StreamObserver<JoinRequest>, OpenStreamRe
         if (isEnded || hasResponded) {
             return;
         }
-        switch (search.next(routes.forwarding().leader(partition), StreamTimer.nowMs())) {
+        switch (retryPolicy.next(routes.forwarding().leader(partition), StreamTimer.nowMs())) {
             case Step.Send(var leader) -> connect(partition, leader.nodeId());
             case Step.Wait(long ms) -> scheduleLookup(ms, partition);
             case Step.GiveUp _ ->
@@ -261,7 +261,7 @@ final class JoinStreamProxy implements StreamObserver<JoinRequest>, OpenStreamRe
         var responses = new CoordinatorObserver(partition);
         var requests = openUpstream(nodeId, responses);
         if (request == null || requests == null) {
-            search.onFailed(StreamTimer.nowMs());
+            retryPolicy.onFailed(StreamTimer.nowMs());
             findCoordinator(partition);
             return;
         }
@@ -372,7 +372,7 @@ final class JoinStreamProxy implements StreamObserver<JoinRequest>, OpenStreamRe
                             fail(error);
                         } else {
                             lastError = error;
-                            search.onRejected(LeaderErrors.epoch(error), StreamTimer.nowMs());
+                            retryPolicy.onRejected(LeaderErrors.epoch(error), StreamTimer.nowMs());
                             findCoordinator(partition);
                         }
                     });

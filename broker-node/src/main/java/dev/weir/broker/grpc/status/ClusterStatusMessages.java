@@ -51,14 +51,14 @@ final class ClusterStatusMessages {
         node.fencedSinceMs().ifPresent(message::setFencedSinceMs);
         node.process()
                 .ifPresent(
-                        machine -> {
-                            message.setVersion(machine.version()).setStartedMs(machine.startedMs());
-                            machine.directories()
+                        process -> {
+                            message.setVersion(process.version()).setStartedMs(process.startedMs());
+                            process.directories()
                                     .forEach(
                                             each ->
                                                     message.addDirectories(
                                                             NodeReportMessages.directory(each)));
-                            machine.traffic()
+                            process.traffic()
                                     .forEach(
                                             each ->
                                                     message.addTraffic(
@@ -74,10 +74,10 @@ final class ClusterStatusMessages {
                         .setTotalTopics(result.totalTopics())
                         .setTotalPartitions(result.totalPartitions())
                         .setTotalBytes(result.totalBytes());
-        for (var kind : TopicSearch.Filter.values()) {
+        for (var filter : TopicSearch.Filter.values()) {
             response.putCountsByFilter(
                     response.getCountsByFilterCount(),
-                    result.countsByFilter().getOrDefault(kind, 0));
+                    result.countsByFilter().getOrDefault(filter, 0));
         }
         for (var row : result.rows()) {
             var message =
@@ -98,10 +98,10 @@ final class ClusterStatusMessages {
 
     static SearchGroupsResponse groups(GroupSearch.Result result) {
         var response = SearchGroupsResponse.newBuilder().setMatches(result.matches());
-        for (var kind : GroupSearch.Filter.values()) {
+        for (var filter : GroupSearch.Filter.values()) {
             response.putCountsByFilter(
                     response.getCountsByFilterCount(),
-                    result.countsByFilter().getOrDefault(kind, 0));
+                    result.countsByFilter().getOrDefault(filter, 0));
         }
         result.rows().forEach(row -> response.addGroups(group(row)));
         return response.build();

@@ -28,18 +28,18 @@ final class NodeReportMessages {
     private NodeReportMessages() {}
 
     static ReportResponse write(NodeReport report) {
-        var machine = report.process();
+        var process = report.process();
         var message =
                 ReportResponse.newBuilder()
                         .setNodeId(report.nodeId())
                         .setIncomplete(!report.isComplete())
                         .setDiagnostics(DiagnosticsMessages.write(report.diagnostics()))
-                        .setVersion(machine.version())
-                        .setStartedMs(machine.startedMs())
-                        .setClockWarning(machine.clockWarning())
-                        .setGcOverloaded(machine.isGcOverloaded());
-        machine.directories().forEach(each -> message.addDirectories(directory(each)));
-        machine.traffic().forEach(each -> message.addTraffic(traffic(each)));
+                        .setVersion(process.version())
+                        .setStartedMs(process.startedMs())
+                        .setClockWarning(process.clockWarning())
+                        .setGcOverloaded(process.isGcOverloaded());
+        process.directories().forEach(each -> message.addDirectories(directory(each)));
+        process.traffic().forEach(each -> message.addTraffic(traffic(each)));
         for (var led : report.partitions()) {
             var partition =
                     dev.weir.api.internal.v1.LeaderPartition.newBuilder()

@@ -123,8 +123,8 @@ public final class DeleteRecordsHandler implements KafkaApiHandler<DeleteRecords
         switch (outcome) {
             case DeletionOutcome.Deleted deleted ->
                     result.setLowWatermark(deleted.logStartOffset());
-            case DeletionOutcome.Rejected refused ->
-                    result.setErrorCode(KafkaAdminError.of(refused.error()).code());
+            case DeletionOutcome.Rejected rejected ->
+                    result.setErrorCode(KafkaAdminError.of(rejected.error()).code());
         }
     }
 

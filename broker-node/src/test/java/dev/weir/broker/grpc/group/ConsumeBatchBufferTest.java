@@ -36,11 +36,11 @@ class ConsumeBatchBufferTest {
         long next = 0;
         int pieces = 0;
         while (!buffer.isEmpty()) {
-            var handout = buffer.next(ALL);
-            assertThat(handout.records().getFirst().getOffset()).isEqualTo(next);
-            assertThat(handout.records().stream().mapToLong(each -> each.getSerializedSize()).sum())
+            var chunk = buffer.next(ALL);
+            assertThat(chunk.records().getFirst().getOffset()).isEqualTo(next);
+            assertThat(chunk.records().stream().mapToLong(each -> each.getSerializedSize()).sum())
                     .isLessThan(ConsumeBatchBuffer.MAX_BYTES);
-            next = handout.nextOffset();
+            next = chunk.nextOffset();
             pieces++;
         }
 

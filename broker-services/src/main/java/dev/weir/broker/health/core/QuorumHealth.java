@@ -27,11 +27,11 @@ public record QuorumHealth(
 
     /// Returns the view of the responding controller with the highest term, unless it has lost
     /// contact with the majority and may have been replaced.
-    public static Optional<QuorumHealth> of(ClusterStatus survey, ClusterImage image) {
-        return survey.nodes().values().stream()
+    public static Optional<QuorumHealth> of(ClusterStatus status, ClusterImage image) {
+        return status.nodes().values().stream()
                 .filter(node -> node.diagnostics().controller().isPresent())
                 .max(Comparator.comparingLong(node -> view(node).term()))
-                .map(node -> of(node.nodeId(), view(node), survey, image))
+                .map(node -> of(node.nodeId(), view(node), status, image))
                 .filter(quorum -> quorum.spareVoters() >= 0);
     }
 
@@ -40,21 +40,21 @@ public record QuorumHealth(
     }
 
     private static QuorumHealth of(
-            int controllerId, ControllerView view, ClusterStatus survey, ClusterImage image) {
+            int controllerId, ControllerView view, ClusterStatus status, ClusterImage image) {
         var unavailable =
                 view.voters().stream()
                         .filter(
                                 voter ->
                                         voter.contactAgeMs().orElse(Long.MAX_VALUE)
                                                         >= CONTACT_TIMEOUT_MS
-                                                || isDown(voter.nodeId(), survey, image))
+                                                || isDown(voter.nodeId(), status, image))
                         .toList();
         return new QuorumHealth(controllerId, view.metadataOffset(), view.voters(), unavailable);
     }
 
     /// Detects a node that has just stopped, before its contact times out.
-    private static boolean isDown(int nodeId, ClusterStatus survey, ClusterImage image) {
-        return !survey.nodes().containsKey(nodeId)
+    private static boolean isDown(int nodeId, ClusterStatus status, ClusterImage image) {
+        return !status.nodes().containsKey(nodeId)
                 && image.brokers().broker(nodeId).filter(BrokerState::isFenced).isPresent();
     }
 

@@ -210,7 +210,8 @@ public final class ActiveController {
         }
     }
 
-    private void renounce(long term, String reason, long nowMs, List<ControllerEffect> effects) {
+    private void backOffActivation(
+            long term, String reason, long nowMs, List<ControllerEffect> effects) {
         abortActivation(reason, effects);
         phase = new Phase.Waiting(term, nowMs + settings.reactivateDelayMs());
     }
@@ -254,7 +255,8 @@ public final class ActiveController {
             long term, EntryApplied entry, long nowMs, List<ControllerEffect> effects) {
         switch (entry.result()) {
             case Skipped(var reason) ->
-                    renounce(term, "its activation record was skipped: " + reason, nowMs, effects);
+                    backOffActivation(
+                            term, "its activation record was skipped: " + reason, nowMs, effects);
             case Applied(var image, _) -> {
                 phase = new Phase.Active(term, new PendingProposals(image, settings));
                 effects.add(new Activated(term, entry.batch().activationId()));
@@ -276,7 +278,7 @@ public final class ActiveController {
         var isOurs = entry.term() == term && entry.batch().activationId() == pending.activationId();
         switch (entry.result()) {
             case Skipped(var reason) when isOurs && !entry.batch().isActivation() ->
-                    renounce(term, "a proposal was skipped: " + reason, nowMs, effects);
+                    backOffActivation(term, "a proposal was skipped: " + reason, nowMs, effects);
             case Skipped _ -> {}
             case Applied _ when isOurs -> {
                 pending.onApplied(entry.batch().seq())
@@ -289,7 +291,8 @@ public final class ActiveController {
                 decideWaiting(effects);
             }
             case Applied _ ->
-                    renounce(term, "another controller activation was applied", nowMs, effects);
+                    backOffActivation(
+                            term, "another controller activation was applied", nowMs, effects);
         }
     }
 
@@ -298,7 +301,7 @@ public final class ActiveController {
         switch (phase) {
             case Phase.Activating(var term, var activationId)
                     when failed.activationId() == activationId && failed.seq() == 0 ->
-                    renounce(
+                    backOffActivation(
                             term,
                             "its activation record could not be committed: " + failed.reason(),
                             nowMs,
@@ -306,7 +309,8 @@ public final class ActiveController {
             case Phase.Active(var term, var pending)
                     when failed.activationId() == pending.activationId()
                             && pending.isInFlight(failed.seq()) ->
-                    renounce(term, "a proposal failed: " + failed.reason(), nowMs, effects);
+                    backOffActivation(
+                            term, "a proposal failed: " + failed.reason(), nowMs, effects);
             case Phase.Standby _, Phase.Activating _, Phase.Active _, Phase.Waiting _ -> {}
         }
     }

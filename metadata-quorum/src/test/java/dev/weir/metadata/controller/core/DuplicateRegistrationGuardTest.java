@@ -180,13 +180,13 @@ class DuplicateRegistrationGuardTest {
         assertThat(log.reply(id)).containsInstanceOf(CommandOutcome.NotController.class);
     }
 
-    private CommandOutcome attempt(RegisterBroker command, IdentityProbeResult occupant) {
+    private CommandOutcome attempt(RegisterBroker command, IdentityProbeResult probeResult) {
         long id = log.submit(command);
         assertThat(log.reply(id)).isEmpty();
         assertThat(log.proposed).isEmpty();
         var probe = last(Identify.class);
         assertThat(probe.endpoint()).isEqualTo(new Endpoint("node1", 9402));
-        log.handle(new ControllerEvent.IdentifyFinished(probe.probeId(), occupant));
+        log.handle(new ControllerEvent.IdentifyFinished(probe.probeId(), probeResult));
         log.commitAll();
         return log.reply(id).orElseThrow();
     }

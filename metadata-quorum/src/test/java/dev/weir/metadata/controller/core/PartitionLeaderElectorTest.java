@@ -338,18 +338,18 @@ class PartitionLeaderElectorTest {
         assertThat(next.isr()).containsExactly(1);
     }
 
-    private static Optional<PartitionState> reconciled(ClusterImage image, Integer... streams) {
+    private static Optional<PartitionState> reconciled(ClusterImage image, Integer... connected) {
         return PartitionLeaderElector.reconcile(
-                P0, ControllerFixtures.p0(image), context(image, streams));
+                P0, ControllerFixtures.p0(image), context(image, connected));
     }
 
-    private static Optional<PartitionState> overloaded(ClusterImage image, Integer... stuck) {
+    private static Optional<PartitionState> overloaded(ClusterImage image, Integer... unfit) {
         var base = context(image, 1, 2, 3);
         var context =
                 new DecisionContext(
                         image,
                         base.connectedBrokers(),
-                        new TreeSet<>(List.of(stuck)),
+                        new TreeSet<>(List.of(unfit)),
                         base.logEnds(),
                         base.faults(),
                         base.settings(),

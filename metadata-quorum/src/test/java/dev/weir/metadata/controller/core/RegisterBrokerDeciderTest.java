@@ -267,9 +267,9 @@ class RegisterBrokerDeciderTest {
         return image.with(decide(command, allLive(image)).records());
     }
 
-    private static List<MetadataRecord> maintenance(ClusterImage image, Integer... streams) {
+    private static List<MetadataRecord> maintenance(ClusterImage image, Integer... connected) {
         return ControllerMaintenance.nextBatch(
-                ControllerFixtures.context(image, streams),
+                ControllerFixtures.context(image, connected),
                 new java.util.TreeSet<>(),
                 new java.util.TreeSet<>());
     }

@@ -74,8 +74,8 @@ class RestoredDirectoryTest {
         return image.brokers().broker(1).orElseThrow().failedDirectories().contains(directory(1));
     }
 
-    private static ClusterImage unfenced(ClusterImage image, Integer... streams) {
-        var context = ControllerFixtures.context(image, streams);
+    private static ClusterImage unfenced(ClusterImage image, Integer... connected) {
+        var context = ControllerFixtures.context(image, connected);
         return image.with(
                 ControllerMaintenance.nextBatch(context, new TreeSet<>(), new TreeSet<>()));
     }
