@@ -425,7 +425,7 @@ public record BrokerConfigKey<T>(
                     "The percentage of the heap for batches in flight: a third each for produce"
                         + " requests from clients, produce requests that other nodes forward, and"
                         + " batches replicated from leaders. The limits for other requests and for"
-                        + " fetch responses are derived from it; see [memory](memory.md).");
+                        + " fetch responses are derived from it; see docs/guides/memory.md.");
     public static final BrokerConfigKey<Long> PRODUCE_CREDIT_BYTES =
             optional(
                     "produce.credit.bytes",
