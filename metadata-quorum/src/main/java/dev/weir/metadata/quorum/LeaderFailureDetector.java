@@ -85,10 +85,25 @@ final class LeaderFailureDetector {
         long position = candidates.stream().filter(id -> id.compareTo(self) < 0).count();
         long deadlineNs =
                 System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(log.timeouts().maxRpcTimeoutMs());
-        Thread.sleep(position * candidateIntervalMs());
-        while (startElection(leader, term) && System.nanoTime() - deadlineNs < 0) {
-            Thread.sleep(candidates.size() * candidateIntervalMs());
-        }
+        long delayMs = position * candidateIntervalMs();
+        do {
+            if (awaitTurn(delayMs)) {
+                startElection(leader, term);
+            }
+            delayMs = candidates.size() * candidateIntervalMs();
+        } while (isUnreplaced(leader, term) && System.nanoTime() - deadlineNs < 0);
+    }
+
+    /// Waits for `delayMs`.
+    ///
+    /// @return false if the term rose shortly before the end, so that another voter's election may
+    ///   still be running
+    private boolean awaitTurn(long delayMs) throws InterruptedException {
+        long quietMs = Math.min(delayMs, candidateIntervalMs() / 2);
+        Thread.sleep(delayMs - quietMs);
+        long termBefore = log.term();
+        Thread.sleep(quietMs);
+        return log.term() == termBefore;
     }
 
     /// Returns the delay between candidates, extended on a slow machine because a candidate must
@@ -97,20 +112,20 @@ final class LeaderFailureDetector {
         return CANDIDATE_INTERVAL_MS + log.timeouts().electionExtensionMs() / 2;
     }
 
-    /// Starts an election if none is running on this voter.
-    ///
-    /// @return false if there is a new leader, or the log is closed
-    private boolean startElection(RaftPeerId leader, long term) {
+    /// Starts an election, unless there is a new leader or this voter is already a candidate.
+    private void startElection(RaftPeerId leader, long term) {
         if (log.term() == term && log.isFollowing(leader)) {
             if (log.startElection(leader)) {
                 LOG.info(
                         "The process of quorum leader {} has exited; starting an election", leader);
             }
-            return true;
-        }
-        if (log.startPreVoteIfLeaderless()) {
+        } else if (log.startPreVoteIfLeaderless()) {
             LOG.info("No voter has replaced leader {} yet; starting another election", leader);
         }
-        return log.isHealthy() && log.leaderHint().isEmpty();
+    }
+
+    private boolean isUnreplaced(RaftPeerId leader, long term) {
+        return log.isHealthy()
+                && (log.leaderHint().isEmpty() || (log.term() == term && log.isFollowing(leader)));
     }
 }
