@@ -171,8 +171,8 @@ final class QuorumJoinStatus {
                         .collect(Collectors.joining(", "));
         return ids.isEmpty()
                 ? ""
-                : "; quorum.voters omits these voters of the metadata log or lists another"
-                        + " directory for them: "
+                : "; these current voters are missing from quorum.voters or are listed there with a"
+                        + " different directory id: "
                         + ids
                         + ". Editing quorum.voters does not change the voters, and a reformatted"
                         + " node does not count towards the majority";

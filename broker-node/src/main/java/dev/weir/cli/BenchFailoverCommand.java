@@ -44,7 +44,7 @@ import java.util.stream.Collectors;
             "Examples:",
             "  weir bench failover --runs 10",
             "  weir bench failover --runs 10 --victim leader+controller --verbose",
-            "  weir bench failover --runs 3 --partitions 3000      each node leads 1,000"
+            "  weir bench failover --runs 3 --partitions 3000      1,000 leaders per node"
         })
 final class BenchFailoverCommand implements Callable<Integer> {
 

@@ -207,8 +207,8 @@ final class ClusterAdminCommands {
                         + " replica), if that replica is live and in sync.",
                 "With --unclean, a partition without an eligible leader elects any live replica,"
                     + " and acknowledged records that only other replicas have are lost. If the"
-                    + " partition has a leader, its followers truncate the records that they had"
-                    + " kept because the leader lacks them."
+                    + " partition already has a leader, --unclean makes its followers discard any"
+                    + " committed records that the leader lacks."
             },
             footer = {
                 "",

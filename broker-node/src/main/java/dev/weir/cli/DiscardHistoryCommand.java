@@ -21,9 +21,9 @@ import java.util.Locale;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 
-/// The `weir discard-history` command, which resolves diverged metadata logs by quarantining a
-/// stopped node's metadata log and replicas, so that it copies both from the other nodes (ADR
-/// 0024).
+/// The `weir discard-history` command, which repairs a node whose metadata log has diverged from
+/// the rest of the cluster. It moves the stopped node's metadata log and replicas aside, so that
+/// the node copies both from the other nodes when it restarts (ADR 0024).
 @Command(
         name = "discard-history",
         mixinStandardHelpOptions = true,
@@ -113,9 +113,9 @@ final class DiscardHistoryCommand implements Callable<Integer> {
         if (!config.isObserver() && (voters.size() < 2 || !isListed)) {
             throw new CommandFailedException(
                     ("quorum.voters must list this node (directory id %s) and the other voters,"
-                                    + " because a node without a log finds them only there. List"
-                                    + " all current voters, and run this again. The history of a"
-                                    + " sole voter cannot be discarded: no other node has one")
+                         + " because a node without a metadata log uses this setting to find the"
+                         + " quorum. List all current voters, and run this again. The history of a"
+                         + " sole voter cannot be discarded, because no other voter has a copy")
                             .formatted(directoryId));
         }
     }

@@ -257,9 +257,9 @@ final class MigrateCommand extends ClientCommand {
             verification = migration.verify();
             if (verification.unverified() > 0) {
                 printStatus(
-                        ("warning: %,d records of compacted topics exist on only one side and were"
-                             + " not verified; there are too many to check for newer records with"
-                             + " the same key")
+                        ("warning: %,d records of compacted topics exist only in the source or only"
+                             + " in Weir; compaction may have removed them, but there are too many"
+                             + " to verify that")
                                 .formatted(verification.unverified()));
             }
         }

@@ -321,7 +321,7 @@ final class ProduceCommand extends ClientCommand {
         var failed = tracker.failure();
         if (failed != null) {
             throw new CommandFailedException(
-                    "%s: %s; %d record(s) are known to be stored, and others from that point on may be"
+                    "%s: %s; %d record(s) are known to be stored, and the failed record and later ones may also have been stored"
                             .formatted(
                                     input.location(failed.number()),
                                     CliErrorHandler.describe(failed.cause()),

@@ -14,7 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/// Quarantines a stopped node's replicas for `weir discard-history` (ADR 0024).
+/// Moves a stopped node's replicas aside, so that the node replicates them again from the other
+/// nodes when it restarts. Used by `weir discard-history` (ADR 0024).
 ///
 /// It moves the replicas and state files of each data directory into a subdirectory and gives the
 /// directory a new id, so that the cluster treats it as an empty replacement disk. Other files stay

@@ -25,9 +25,9 @@ import java.util.concurrent.Executors;
 import javax.crypto.Cipher;
 import javax.net.ssl.SSLContext;
 
-/// Preloads the native libraries and resources that the JVM would otherwise read from the binary's
-/// unpacked files on first use, so that a node keeps working if a cache cleaner deletes those
-/// files.
+/// Loads native libraries and resources at startup instead of on first use. The `weir` binary
+/// unpacks these files into a cache directory, and a running node must keep working if that
+/// directory is cleaned up.
 ///
 /// Classes need no preloading, because the JVM keeps their files open. A node starts no processes.
 final class RuntimePreloader {

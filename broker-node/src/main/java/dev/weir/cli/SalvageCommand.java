@@ -134,8 +134,8 @@ final class SalvageCommand extends ClientCommand {
         }
         if (result.skippedOffsets() > 0) {
             out().printf(
-                            "  skipped: %d offsets starting at %d, because the last records written"
-                                    + " may not be covered by any checkpoint%n",
+                            "  skipped: %d offsets starting at %d, because lost records at the end"
+                                    + " of the log may have used them%n",
                             result.skippedOffsets(), result.nextOffset() - result.skippedOffsets());
         } else if (result.lost().isEmpty()) {
             out().println("  no record is lost");

@@ -118,7 +118,7 @@ final class TimestampParser {
     private static CommandFailedException wrongUnitFailure(
             String option, String text, String unit, long asMs, long meantMs) {
         return new CommandFailedException(
-                "%s %s looks like %s, but milliseconds are expected, which makes it %s: did you mean %d, %s?"
+                "%s %s looks like %s, but milliseconds are expected, so it would mean %s: did you mean %d, %s?"
                         .formatted(option, text, unit, format(asMs), meantMs, format(meantMs)));
     }
 }

@@ -11,9 +11,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
-/// Prints on standard error why a command is waiting, once it has been waiting for two seconds, so
-/// that the user is not left guessing while the command retries. Each cause is printed once, even
-/// if standard error is not a terminal.
+/// Prints the reason for a delay on standard error when a CLI command has been waiting or retrying
+/// for two seconds. Each reason is printed once, even if standard error is not a terminal.
 ///
 /// It polls on its own thread, because the command's thread may be blocked.
 final class WaitReporter implements AutoCloseable {

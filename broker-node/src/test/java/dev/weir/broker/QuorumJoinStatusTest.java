@@ -84,9 +84,9 @@ class QuorumJoinStatusTest {
         assertThat(QuorumJoinStatus.describeUnlistedVoters(VOTERS, List.of(first, third)))
                 .isEmpty();
         assertThat(QuorumJoinStatus.describeUnlistedVoters(VOTERS, List.of(first)))
-                .contains("for them: 3.");
+                .contains("different directory id: 3.");
         assertThat(QuorumJoinStatus.describeUnlistedVoters(VOTERS, List.of(first, reformatted)))
-                .contains("for them: 3.");
+                .contains("different directory id: 3.");
     }
 
     private static VoterConfig listed(VoterStatus voter) {

@@ -17,8 +17,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
-/// Verifies that every address that a client connects to belongs to the same cluster: the one whose
-/// node responded first. Logs warnings about mismatches and unreachable nodes.
+/// Verifies that all nodes that a client connects to belong to one cluster, by comparing their
+/// cluster ids with that of the first node to respond. Logs warnings about mismatches and
+/// unreachable nodes.
 ///
 /// An advertised address does not always lead to the same cluster from the client's network. Behind
 /// a port forward, it often reaches another local cluster or an unrelated service.

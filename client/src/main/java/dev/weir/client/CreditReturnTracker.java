@@ -4,9 +4,9 @@ package dev.weir.client;
 import java.util.ArrayDeque;
 import java.util.Queue;
 
-/// Tracks which requests a broker has received on a produce stream that gets no responses
-/// (`acks=0`). The broker returns flow-control credit for each byte that it has consumed, so the
-/// total returned credit shows which requests have arrived.
+/// Tells an `acks=0` producer which of its requests have reached the broker. Such requests get no
+/// response, but the broker returns flow-control credit for each byte that it reads, so the total
+/// returned credit shows how many have arrived.
 ///
 /// This matters because cancelling a stream discards the requests that are still in transit. The
 /// stream's credit limits the number of pending requests. Thread-safe.

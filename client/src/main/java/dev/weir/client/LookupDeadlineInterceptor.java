@@ -15,8 +15,9 @@ import io.grpc.Status;
 
 import java.util.concurrent.TimeUnit;
 
-/// A gRPC interceptor that sets the deadline of a unary call from an [AdaptiveLookupTimeout] and
-/// reports the call's latency or timeout back to it. Thread-safe.
+/// A gRPC client interceptor that gives metadata lookups a deadline that adapts to how fast the
+/// cluster responds. It takes each call's timeout from an [AdaptiveLookupTimeout], and updates that
+/// object with the call's latency or expiry. Thread-safe.
 ///
 /// @param timeout shared by all calls to the cluster; guarded by its own monitor
 /// @param limitNs the upper bound of the timeout, in nanoseconds

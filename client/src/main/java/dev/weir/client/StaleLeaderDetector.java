@@ -15,9 +15,9 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 
-/// Detects when a [Reader] is fetching from a former leader, by looking up the leader of each
-/// partition that has been idle for 2 seconds. An idle partition may simply have no new records,
-/// but its node may also be hung and have been replaced.
+/// Detects that a [Reader] is still fetching from a node that is no longer the partition's leader.
+/// A hung node sends nothing, which looks the same as a partition without new records, so this
+/// class looks up the leader of any partition that has been idle for 2 seconds.
 ///
 /// Not thread-safe: used by the polling thread. Lookup responses arrive on a network thread.
 final class StaleLeaderDetector {

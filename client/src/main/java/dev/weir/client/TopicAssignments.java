@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/// Tracks the topics that are assigned to a [Reader] as a whole, and computes which partitions to
-/// add or remove when such a topic grows or is re-created.
+/// Tracks the topics for which a [Reader] reads all partitions. When such a topic gains partitions
+/// or is re-created, this class computes which partitions the reader must add or remove.
 ///
 /// Not thread-safe: used by the polling thread.
 final class TopicAssignments {

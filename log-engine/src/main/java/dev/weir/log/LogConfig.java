@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 /// @param indexIntervalBytes the number of bytes of batches between two index entries
 /// @param syncPreallocation whether the zero-filled space preallocated in the active segment is
 ///   flushed as soon as it is written. This makes flushes of batches cheaper but writes every byte
-///   to disk twice, so it pays off when producers wait for flushes (ADR 14). It does not affect
+///   to disk twice, so it pays off when producers wait for flushes (ADR 0014). It does not affect
 ///   durability.
 /// @param retention when old segments are deleted
 /// @param compaction whether and when the log is compacted

@@ -20,7 +20,7 @@ public record LogDirectoryConfig(
         int maxStepBytes) {
 
     /// 1 GiB of preallocated space, 8,192 mappings, 4 GiB of mapped sealed segments, 1,024 open
-    /// files, and steps from 64 KiB to 2 MiB. Larger steps cost more than they save (ADR 12).
+    /// files, and steps from 64 KiB to 2 MiB. Larger steps cost more than they save (ADR 0012).
     public static final LogDirectoryConfig DEFAULT =
             new LogDirectoryConfig(1L << 30, 8_192, 4L << 30, 1_024, 64 << 10, 2 << 20);
 

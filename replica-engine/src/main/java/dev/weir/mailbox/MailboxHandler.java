@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.mailbox;
 
-/// Processes the events of a [Mailbox], in groups called turns.
+/// Processes the events of a [Mailbox], an actor-style event queue. Events are delivered in groups;
+/// processing one group is called a *turn*.
 ///
 /// Called by one thread at a time, with a happens-before relation between consecutive turns.
 ///

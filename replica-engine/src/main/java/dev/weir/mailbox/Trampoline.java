@@ -3,8 +3,9 @@ package dev.weir.mailbox;
 
 import java.util.ArrayDeque;
 
-/// Prevents mailbox turns from nesting on one thread. A turn is one run of a mailbox's handler; a
-/// mailbox that is scheduled during a turn is queued here and runs after that turn ends.
+/// Prevents recursion when the handler of one [Mailbox] (an actor-style event queue) triggers
+/// another mailbox on the same thread. The second mailbox is queued here and runs after the current
+/// run (a *turn*) ends.
 ///
 /// Not thread-safe: each thread has its own instance.
 final class Trampoline {

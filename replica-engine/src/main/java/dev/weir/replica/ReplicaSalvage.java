@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 
 /// The per-replica steps of a salvage, which rebuilds a partition from the readable data left on
-/// its replicas (ADR 26).
+/// its replicas (ADR 0026).
 ///
 /// Thread-safe; no method blocks. A step that cannot be done fails its future with an exception
 /// whose message names the cause.

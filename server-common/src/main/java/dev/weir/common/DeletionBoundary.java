@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.common;
 
-/// The range of a partition that `DeleteRecords` has deleted: all records below an offset that were
-/// written in a given leader epoch or an earlier one.
+/// Marks how far `DeleteRecords` has deleted a partition. A record is deleted if it is below the
+/// boundary's offset and was written in or before the boundary's leader epoch.
 ///
 /// After an unclean election, a later epoch can write new records below that offset. Those records
 /// are not deleted. The boundary is stored in the cluster metadata, so every replica applies it,

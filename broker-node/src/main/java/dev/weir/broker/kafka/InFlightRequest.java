@@ -27,8 +27,8 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
-/// A fully received Kafka request until its response is sent. It parses the request, runs its
-/// handler, encodes the response, and accounts for the memory of both.
+/// Tracks one Kafka request from when it is fully received until its response is sent. It parses
+/// the request, runs its handler, encodes the response, and accounts for the memory of both.
 final class InFlightRequest implements KafkaCall {
 
     private static final Logger LOG = LoggerFactory.getLogger(InFlightRequest.class);

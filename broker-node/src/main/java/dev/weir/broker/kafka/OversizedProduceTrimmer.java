@@ -15,10 +15,9 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 
-/// Drops batches from a Kafka Produce request that exceeds the node's buffer limit, while the
-/// request is being received. Batches are kept in order while they fit; the others are replaced by
-/// null and skipped. The client then gets an error for each of those partitions instead of a closed
-/// connection.
+/// Shrinks a Kafka Produce request that is too large to buffer, by dropping record batches as it is
+/// received. The client then gets an error for each dropped batch instead of a closed connection.
+/// Batches are kept in order while they fit; the others are replaced by null.
 ///
 /// Kafka's generated classes need the whole request, so this class parses the structure itself
 /// (Produce versions 3 to 11; KIP-482 for the compact encoding).

@@ -8,9 +8,9 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.OptionalLong;
 
-/// Checks, during migration verification, that the records missing from one cluster's copy of a
-/// compacted partition can be explained by compaction. A record may be missing if it is a tombstone
-/// or if a later record with the same key supersedes it.
+/// Verifies that compaction explains the differences between Kafka's and Weir's copies of a
+/// migrated partition. A record may be missing from one copy only if it is a tombstone or a later
+/// record has the same key.
 ///
 /// The source and the target compact independently, so each may lack records that the other still
 /// has. Not thread-safe.

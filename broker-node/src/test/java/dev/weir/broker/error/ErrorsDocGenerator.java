@@ -46,7 +46,7 @@ final class ErrorsDocGenerator {
 
                 - `IDLE_STREAM` and `NODE_STOPPING`.
                 - An error that rejects the stream when it is opened, such as `NODE_NOT_READY`, `NODE_OVERLOADED` or `WRONG_CLUSTER`.
-                - `INVALID_REQUEST`, if it cannot be attributed to one request.
+                - `INVALID_REQUEST`, if the node cannot tell which request on the stream caused the error.
                 - `MESSAGE_TOO_LARGE`, if a message has too many fields and list elements to be parsed.
 
                 ## When to retry

@@ -28,7 +28,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /// Deletes a partition's records before a given offset or timestamp, like Kafka's DeleteRecords
-/// (ADR 18). Stateless.
+/// (ADR 0018). Stateless.
 ///
 /// Each partition's leader resolves the position and checks it against the high watermark, and the
 /// controller commits the deletion to the metadata log. The response is sent once the leaders have

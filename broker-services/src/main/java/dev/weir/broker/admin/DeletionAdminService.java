@@ -30,7 +30,7 @@ import java.util.function.Function;
 
 /// Guards admin changes that delete records as a side effect, such as lowering retention: they are
 /// applied only if the caller has confirmed the deletion. The same call previews and executes a
-/// change (ADR 29).
+/// change (ADR 0029).
 ///
 /// Kafka's protocol cannot express the confirmation, so its adapter calls [TopicAdminService] and
 /// [ConfigAdminService] directly. Thread-safe. Calls fail with, or throw, an [ApiException].
@@ -132,7 +132,7 @@ public final class DeletionAdminService {
             throw new ApiException(
                     ApiError.of(
                             ErrorReason.DELETION_NOT_CONFIRMED,
-                            "lowering %s from %d to %d deletes the committed offsets of every group that has been without members and commits for longer; nothing was changed; confirm it with --yes (allow_deletion)"
+                            "lowering %s from %d to %d deletes the committed offsets of every group that has had no members and no commits for longer than the new value; nothing was changed; confirm it with --yes (allow_deletion)"
                                     .formatted(key.name(), oldMs, newMs)));
         }
     }

@@ -23,10 +23,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/// Detects conditions under which this node keeps or deletes records differently than its operator
-/// may expect, and reports them as log warnings and health problems (ADR 29). The conditions are
-/// orphaned partitions, ignored topic defaults in the configuration file, and suspended default
-/// retention.
+/// Warns the operator when this node keeps or deletes records differently than they may expect (ADR
+/// 0029). It reports three conditions in the log and as health problems: partition directories that
+/// are unknown to the cluster metadata (orphans), topic defaults in the configuration file that are
+/// ignored, and default retention that is suspended.
 ///
 /// Thread-safe.
 public final class RetentionMonitor {
@@ -68,7 +68,7 @@ public final class RetentionMonitor {
         return new NodeProblem(
                 HealthCode.TOPIC_DEFAULTS_PENDING,
                 Severity.DEGRADED,
-                "default retention is suspended until node(s) %s have reported the topic defaults in their files"
+                "default retention is suspended until node(s) %s have reported the topic defaults from their configuration files"
                         .formatted(unreported),
                 "Start these nodes with this version. If one will not return, remove it with 'weir"
                         + " cluster remove-broker ID', which requires that it holds no replicas."

@@ -32,8 +32,8 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntFunction;
 
-/// Recovers a partition whose replicas have all lost files (ADR 26). It scans the replicas, has one
-/// of them rebuild its log from all intact records, and elects that replica as the leader.
+/// Recovers a partition whose replicas have all lost files (ADR 0026). It scans the replicas, has
+/// one of them rebuild its log from all intact records, and elects that replica as the leader.
 ///
 /// Stateless and thread-safe; never blocks.
 public final class SalvageService {

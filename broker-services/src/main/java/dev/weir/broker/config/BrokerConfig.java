@@ -344,7 +344,7 @@ public final class BrokerConfig {
             for (var voter : config.quorumVoters()) {
                 if (voter.directoryId() == null && voter.nodeId() != config.nodeId()) {
                     throw problem(
-                            "node.id is %d, but the quorum.voters entry %s is for another node and has no directory ID, which only a single voter may omit for itself: add the directory ID that 'weir format' printed"
+                            "node.id is %d, but the quorum.voters entry %s is for another node and has no directory ID: add the directory ID that 'weir format' printed on that node"
                                     .formatted(config.nodeId(), voter));
                 }
             }

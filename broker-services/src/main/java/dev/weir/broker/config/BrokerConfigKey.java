@@ -266,10 +266,10 @@ public record BrokerConfigKey<T>(
                     ConfigValueType.integer(1, Short.MAX_VALUE),
                     "",
                     null,
-                    "The replication factor of a topic that is created through this node without"
-                            + " one. Creation fails if the cluster has fewer nodes. If not set: 3,"
-                            + " or the number of registered nodes if that is lower. Use the same"
-                            + " value on every node.");
+                    "The default replication factor for topics that are created through this node."
+                        + " Topic creation fails if the replication factor exceeds the number of"
+                        + " nodes. If not set: 3, or the number of registered nodes if there are"
+                        + " fewer than 3. Use the same value on every node.");
     public static final BrokerConfigKey<Boolean> INSECURE_LISTENERS =
             optional(
                     "insecure.listeners",
@@ -377,7 +377,7 @@ public record BrokerConfigKey<T>(
                     String.valueOf(DeprecatedKeys.GRPC_LIMIT_DEFAULT),
                     "The maximum size of a gRPC message from a client, both before and after"
                         + " decompression. Increase it only if clients send larger batches. If not"
-                        + " set, a larger `message.max.bytes` raises it to that value.");
+                        + " set: 4 MiB, or `message.max.bytes` if that is larger.");
     public static final BrokerConfigKey<Integer> MAX_CONNECTIONS =
             optional(
                     "max.connections",

@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
 
-/// Passes requests from replicas and data directories to the [BrokerLifecycleManager], which sends
-/// them to the controller. The indirection is needed because directories are opened before the
-/// manager exists: the registration reports their state.
+/// Relays messages for the controller, such as ISR changes and directory failures, from the storage
+/// layer to the [BrokerLifecycleManager], which sends them. The relay is needed because storage is
+/// opened before the manager is created.
 ///
 /// Before [#connect], requests that replicas retry anyway are dropped. A directory failure is
 /// reported only once, so it is buffered.

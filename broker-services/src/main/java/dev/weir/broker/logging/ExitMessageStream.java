@@ -6,8 +6,9 @@ import java.io.OutputStream;
 import java.time.Duration;
 import java.util.Arrays;
 
-/// Writes the message with which a node exits, after all queued log lines. Gives up permanently
-/// once a write has taken 5 s, so that a stalled reader cannot prevent the exit. Not thread-safe.
+/// Writes a node's final error message when the process exits, after all queued log lines. If a
+/// write blocks for 5 s, for example on a full pipe, it stops writing for good so that the process
+/// can exit. Not thread-safe.
 public final class ExitMessageStream extends OutputStream {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(5);

@@ -11,8 +11,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/// Hands metadata images from the metadata apply thread, which must not block, to a consumer on a
-/// dedicated thread, which may. If the consumer falls behind, it gets only the latest image.
+/// Delivers metadata images to a callback on a dedicated thread, so that a slow callback never
+/// blocks the thread that applies metadata. If the callback falls behind, it receives only the
+/// latest image.
 public final class LatestImageDispatcher implements ImageListener, AutoCloseable {
 
     private final Consumer<ClusterImage> consumer;

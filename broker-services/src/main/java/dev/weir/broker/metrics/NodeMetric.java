@@ -240,10 +240,9 @@ public enum NodeMetric {
     CLUSTER_HEALTH(
             "weir_cluster_health_status",
             "gauge",
-            "Cluster health: 0 is healthy, 1 is degraded, 2 is unhealthy. The active controller's"
-                + " health evaluation supplies all cluster metrics and the two consumer lag"
-                + " metrics. On other nodes, and whenever a value is unknown, they are NaN, never"
-                + " 0."),
+            "Cluster health: 0 is healthy, 1 is degraded, 2 is unhealthy. Only the active"
+                + " controller reports the cluster metrics and the two consumer lag metrics. On"
+                + " other nodes, or if the value is unknown, these metrics are NaN rather than 0."),
     CLUSTER_FINDINGS(
             "weir_cluster_findings",
             "gauge",
@@ -302,9 +301,9 @@ public enum NodeMetric {
     GC_OVERLOADED(
             "weir_node_gc_overloaded",
             "gauge",
-            "1 from the time that garbage collection pauses take half of this node's time until the"
-                    + " node has recovered, otherwise 0. Meanwhile, its leaderships move to healthy"
-                    + " nodes where possible."),
+            "1 while this node is overloaded by garbage collection, otherwise 0. The overload"
+                + " begins when pauses take half of the node's time, and lasts until the node has"
+                + " recovered. Meanwhile, its leaderships move to healthy nodes where possible."),
 
     LOGGING_DROPPED(
             "weir_logging_dropped_lines_total",

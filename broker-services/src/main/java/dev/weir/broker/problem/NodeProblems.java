@@ -12,9 +12,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/// A registry of the problems that this node's components have detected. They are sent with the
-/// node's status report to the node that evaluates the cluster's health, where each becomes a
-/// finding.
+/// Collects the problems that this node's components have detected and that need an operator. The
+/// node includes them in its status report, from which they appear in `weir cluster health`.
 ///
 /// A component either raises and clears a problem when its state changes, or adds a source that is
 /// polled. At most one raised problem per code is kept, which bounds the registry. Nothing is

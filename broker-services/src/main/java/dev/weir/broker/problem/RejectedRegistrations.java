@@ -11,8 +11,8 @@ import dev.weir.metadata.image.ClusterImage;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/// Reports a rejected broker registration as a health problem of the controller's node. The
-/// rejected process has exited, so nothing else would show it in the cluster's health.
+/// Reports a health problem when this node, as controller, has rejected a broker's registration.
+/// The rejected broker exits, so it cannot report the problem itself.
 public final class RejectedRegistrations {
 
     static final long REPORTED_MINUTES = 10;

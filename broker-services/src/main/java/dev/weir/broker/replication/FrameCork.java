@@ -4,8 +4,9 @@ package dev.weir.broker.replication;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
-/// Delays a thread's outgoing replication messages while it dispatches an incoming frame, so that
-/// the responses of many partitions are batched into one frame. The idea is the same as `TCP_CORK`.
+/// Batches outgoing replication messages, in the same way as `TCP_CORK`. While a thread processes
+/// an incoming frame (one gRPC message that covers many partitions), the responses are held back
+/// and then sent together in one frame.
 ///
 /// Not thread-safe: each thread has its own instance.
 final class FrameCork {

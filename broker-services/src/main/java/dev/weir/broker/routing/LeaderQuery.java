@@ -12,8 +12,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/// A request for a partition's leader, defined by one function for a local leader and one for a
-/// remote leader. [LeaderCall] executes it, and the response completes a future.
+/// A read-only request to a partition's leader, whose response completes a future. It consists of
+/// two functions: one runs if this node is the leader, and the other sends the request to another
+/// node. [LeaderCall] executes it.
 ///
 /// @param local executes the request on the local replica and completes `result`, or passes an
 ///   error to its second argument

@@ -7,9 +7,9 @@ import dev.weir.replica.Partition;
 
 import java.util.function.Consumer;
 
-/// The base class of requests for a partition's leader that report their outcome through callbacks.
-/// A subclass can be executed directly on a local replica, or by a [LeaderCall], which adds
-/// forwarding and retries.
+/// The base class of read-only requests to a partition's leader that report their result through
+/// callbacks. Such a request can run directly on this node's replica, or through a [LeaderCall],
+/// which forwards it to the leader's node and retries it.
 ///
 /// @param <A> the response type
 public abstract class LocalReplicaQuery<A> implements LeaderCall.Query<A> {

@@ -70,8 +70,9 @@ final class ConfigurationDocGenerator {
                 - If the file also sets `batch.max.bytes`, or if the value is above 32 MiB, the value is the gRPC limit.
                 - Otherwise, the value is the batch limit. If it is above 4 MiB, the gRPC limit is raised to the same value.
 
-                Like any other topic default in a file, the batch limit has no effect on an existing cluster. If the file and the
-                cluster have different values, the health check reports `TOPIC_DEFAULTS_DIFFER`.
+                As a batch limit, `message.max.bytes` is a topic default. It has no effect once the cluster has stored its
+                topic defaults. If the file and the cluster have different values, the health check reports
+                `TOPIC_DEFAULTS_DIFFER`.
 
                 ## Environment variables
 

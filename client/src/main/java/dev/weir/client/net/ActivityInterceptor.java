@@ -11,8 +11,8 @@ import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 
-/// A gRPC client interceptor that exposes the [ConnectionActivity] (the bytes received) of the
-/// connection that the intercepted calls use. Thread-safe.
+/// A gRPC client interceptor that finds out which connection a call uses, and exposes that
+/// connection's count of received bytes ([ConnectionActivity]) for liveness checks. Thread-safe.
 public final class ActivityInterceptor implements ClientInterceptor {
 
     private volatile ConnectionActivity activity = ConnectionActivity.of(Attributes.EMPTY);

@@ -52,7 +52,7 @@ public final class PermissionDiagnostics {
         }
         var owner = owner(path).orElse("an unknown user");
         if (owner.equals(user)) {
-            return "permission denied: %s belongs to %s, who may not read or write it: run 'chmod u+rwX %s' and start again"
+            return "permission denied: %s belongs to %s, who lacks read or write permission for it: run 'chmod u+rwX %s' and start again"
                     .formatted(path, user, path);
         }
         return "permission denied: %s belongs to %s, and this process runs as %s: run 'chown -R %s' on data.dir, metadata.dir and data.extra.dirs, and start again"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.recovery;
 
-/// Determines how log recovery treats corrupt data and data above the recovery point, depending on
-/// whether the data directory had an I/O error in an earlier run.
+/// Selects how log recovery treats corrupt data and data that may not have been flushed. The mode
+/// depends on whether the data directory had an I/O error before the restart.
 public enum RecoveryMode {
 
     /// The default. Recovery fails without discarding anything if data that was durable is corrupt.

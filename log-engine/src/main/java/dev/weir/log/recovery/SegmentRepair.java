@@ -5,8 +5,8 @@ import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.PartitionFiles;
 
-/// Repairs corrupt batch headers in a segment of an open log, in the same way as recovery does at
-/// startup.
+/// Repairs corrupt batch headers in one segment while its log is open. It applies the same repairs
+/// that log recovery applies at startup.
 public final class SegmentRepair {
 
     private SegmentRepair() {}

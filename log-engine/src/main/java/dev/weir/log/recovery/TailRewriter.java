@@ -17,8 +17,8 @@ import dev.weir.record.RecordBatch;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Copies the batches above the recovery point into a new segment file, to make them durable after
-/// a failed flush in an earlier run.
+/// Makes the end of a log durable after an fsync failed before the last restart, by copying the
+/// batches above the recovery point into a new segment file.
 ///
 /// The kernel marks pages clean when it fails to write them. They can still be read, but flushing
 /// them again succeeds without writing anything. The batches are therefore copied to a temporary

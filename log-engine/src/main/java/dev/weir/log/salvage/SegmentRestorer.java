@@ -7,8 +7,8 @@ import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.record.BatchValidationResult;
 
-/// Writes a segment back to disk from its open file descriptor after its file has been deleted or
-/// replaced.
+/// Restores a segment file that was deleted or replaced while the node had it open. The data is
+/// still readable through the open file descriptor, so it is copied from there back to disk.
 public final class SegmentRestorer {
 
     private SegmentRestorer() {}

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// Rebuilds a partition's log whose files are missing or corrupt from the records that are still
-/// intact (ADR 26).
+/// intact (ADR 0026).
 ///
 /// [SalvageableLog] scans one replica's files and produces a [SalvageSummary]. [SalvagePlan]
 /// combines the summaries of all replicas, and [LogRebuilder] executes the plan. [SegmentRestorer]

@@ -11,8 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Recomputes the chained checksums in a sealed segment's index, using an intact copy of a corrupt
-/// range.
+/// Corrects the checksums stored in a sealed segment's index when they were computed from corrupt
+/// data. It recomputes them from an intact copy of the corrupt batches.
 ///
 /// The checksums are wrong if recovery built the index while the CRC field of a batch in that range
 /// was corrupt.

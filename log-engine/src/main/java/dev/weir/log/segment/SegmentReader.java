@@ -26,7 +26,7 @@ import java.util.function.Consumer;
 /// process.
 ///
 /// Large reads are copied because most pages are read only once, and mapping a page costs more than
-/// copying it together with many others in one system call (ADR 19).
+/// copying it together with many others in one system call (ADR 0019).
 ///
 /// Thread-safe.
 public final class SegmentReader {

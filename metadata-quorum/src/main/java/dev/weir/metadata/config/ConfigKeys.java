@@ -67,8 +67,8 @@ public final class ConfigKeys {
                     Long.toString(Long.MAX_VALUE),
                     false,
                     Set.of(ConfigKey.Level.TOPIC),
-                    "While this is 1, the topic's durability is `fsync` regardless of the value of"
-                            + " `durability`. Other values have no effect.");
+                    "If set to 1, the topic behaves as with `durability=fsync`, even if"
+                            + " `durability` is set to `replicated`. Other values have no effect.");
 
     /// The minimum ISR size for `acks=all`.
     public static final ConfigKey MIN_INSYNC_REPLICAS =
@@ -133,9 +133,10 @@ public final class ConfigKeys {
                     false,
                     ALL_TOPIC_LEVELS,
                     "How long a compacted topic retains a tombstone (a record without a value,"
-                        + " which deletes its key) after everything before it was compacted."
-                        + " Lowering it takes effect without a preview or confirmation. A consumer"
-                        + " that lags by more than this can miss deletions and keep deleted keys.");
+                        + " which deletes its key) after the log has been compacted up to the"
+                        + " tombstone. Lowering this value takes effect without a preview or"
+                        + " confirmation. A consumer that lags by more than this can miss deletions"
+                        + " and keep deleted keys.");
 
     /// The minimum age of a record before it is compacted.
     public static final ConfigKey MIN_COMPACTION_LAG_MS =
@@ -158,8 +159,8 @@ public final class ConfigKeys {
                     false,
                     ALL_TOPIC_LEVELS,
                     "In a compacted topic, a segment is closed and compacted this long after its"
-                        + " first record was appended, even if the partition is idle or little of"
-                        + " it is new. Checked every 5 seconds. Must not be less than"
+                        + " first record was appended, even if the partition is idle or has few new"
+                        + " records. Checked every 5 seconds. Must not be less than"
                         + " `min.compaction.lag.ms`.");
 
     /// The time-based retention limit.

@@ -9,9 +9,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/// Resolves the value in effect for a configuration key. The order of precedence is topic, brokers,
-/// cluster, the [TopicDefaults] from the configuration files of the cluster's initial nodes, and
-/// the built-in default. A topic's value is the same on every node. Immutable.
+/// Resolves the effective value of a configuration key. It takes the first value that is set, in
+/// this order: topic, brokers, cluster, the initial nodes' configuration files ([TopicDefaults]),
+/// and the built-in default. A topic's value is the same on every node. Immutable.
 ///
 /// @param image the cluster metadata
 /// @param nodeId the broker that [#forBroker] describes

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Derives cluster-wide topic defaults from the configuration files of the cluster's initial
-/// (founding) nodes, so that all nodes apply the same values (ADR 29).
+/// (founding) nodes, so that all nodes apply the same values (ADR 0029).
 ///
 /// The founding nodes are the voters and registered brokers at the time of the first report. Each
 /// reports its file once. The merged values are stored as cluster configuration under reserved

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.image;
 
-/// Identifies the current activation (the period during which one controller is active) and its
-/// last applied metadata batch. Batches that do not continue this sequence are skipped, which
-/// fences former controllers. Part of the image and its snapshots.
+/// Records which controller is currently allowed to write metadata, so that batches from a former
+/// controller are skipped. It holds the id of the current activation (the period during which one
+/// controller is active) and the sequence number of the last batch applied. Only the next batch in
+/// that sequence is accepted. Part of the metadata image and its snapshots.
 ///
 /// @param term the Raft term of the current activation; 0 before the first
 /// @param activationId the id of the current activation; 0 before the first

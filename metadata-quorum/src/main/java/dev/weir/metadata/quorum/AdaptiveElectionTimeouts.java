@@ -15,8 +15,9 @@ import org.slf4j.LoggerFactory;
 import java.lang.reflect.Field;
 import java.util.concurrent.TimeUnit;
 
-/// Replaces the fixed election timeouts of Ratis, and its reaction to pauses, with timeouts that
-/// adapt to a slow machine (ADR 0028). Ratis has no API for either, so both use reflection.
+/// Lengthens the Raft election timeout on a slow machine, where the fixed timeouts of Ratis (the
+/// Raft library) would cause needless elections. It also replaces the way Ratis reacts to process
+/// pauses (ADR 0028). Ratis has no API for either, so both use reflection.
 ///
 /// Only the upper bound changes. Ratis derives the heartbeat interval from the lower bound, so
 /// voters need not agree on anything, and Raft's safety does not depend on timeouts.

@@ -15,9 +15,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// Runs the periodic background checks of a quorum member. It halts the node if the disk is nearly
-/// full or Ratis has stopped, makes a stalled leader step down, takes periodic snapshots, and logs
-/// process pauses.
+/// A background watchdog for this node's own member of the metadata quorum. It halts the node if
+/// the disk is nearly full or Ratis (the Raft library) has stopped, and makes the node step down if
+/// it stalls as leader. It also takes periodic snapshots and logs process pauses.
 ///
 /// Ratis can close its division (this node's member of the Raft group) while the server keeps
 /// running and keeps reporting the last leader and commit index. Only the division's lifecycle

@@ -5,8 +5,8 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Delays offset lookups until the leader has flushed the records that it had appended when they
-/// arrived.
+/// Holds ListOffsets lookups on a partition leader until the records appended before them have been
+/// flushed, so that the result includes records that were already acknowledged.
 ///
 /// When the leader is the only in-sync replica, Kafka shows a record as soon as it is acknowledged
 /// with `acks=1`. With `durability=fsync` the high watermark waits for the flush, so a lookup right

@@ -4,9 +4,9 @@ package dev.weir.replica.core;
 import java.util.Collection;
 import java.util.TreeSet;
 
-/// Reports to the controller when all ISR and ELR members have flushed the records that existed
-/// when the topic's durability changed to `fsync`. Until then, those members cannot be assumed to
-/// have all committed records on stable storage.
+/// Tells the controller when a partition has completed a switch to `durability=fsync`. The switch
+/// is complete once all ISR and ELR members have flushed the records written before it. Until then,
+/// those members cannot be assumed to have all committed records on stable storage.
 ///
 /// Not thread-safe: owned by [LeaderState].
 final class FsyncConfirmationTracker {

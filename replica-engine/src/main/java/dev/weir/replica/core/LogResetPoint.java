@@ -3,7 +3,8 @@ package dev.weir.replica.core;
 
 import java.nio.ByteBuffer;
 
-/// The state from which a follower restarts its log when it does not overlap the leader's log.
+/// The log start offset, leader epoch history and producer state that a leader sends to a follower
+/// whose log does not overlap its own. The follower discards its log and restarts from this state.
 ///
 /// @param logStart the leader's log start offset
 /// @param epochHistory the encoded history of exactly those leader epochs that start below

@@ -7,9 +7,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 
-/// Tracks the sequence numbers of idempotent batches that have been assigned offsets but are not in
-/// the log yet. It overlays the log's producer state, because several batches of one producer may
-/// be accepted in one mailbox turn and written together.
+/// Tracks the sequence numbers of idempotent batches that the leader has accepted but not yet
+/// written to the log. Several batches of one producer may be accepted and then written together,
+/// so the log's own producer state is not enough to check the next batch.
 ///
 /// Not thread-safe: owned by the replica's state machine. Holds at most the batches of one turn.
 final class PendingProducerSequences {

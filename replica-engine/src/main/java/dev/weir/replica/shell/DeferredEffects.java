@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayDeque;
 
-/// Buffers a partition's outgoing responses, replication messages and controller requests until the
-/// state that they reflect has been published.
+/// Holds back a partition's outgoing responses, replication messages and controller requests until
+/// the partition has made its new offsets and role visible to other threads. A recipient therefore
+/// never reads state that is older than the message it received.
 ///
 /// Not thread-safe: confined to the partition's mailbox.
 final class DeferredEffects {

@@ -11,9 +11,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/// The contents of a data directory's `metadata-origin` file, which identifies the metadata log
-/// under which its partitions were created. It is used to detect metadata that was reformatted or
-/// rolled back. The layout is in `docs/internals/formats.md`.
+/// A marker file (`metadata-origin`) that lets a node detect that the cluster metadata was
+/// reformatted or rolled back, so that it does not mistake its partitions for deleted ones. Each
+/// data directory has one, which identifies the metadata log that created its partitions. The
+/// layout is in `docs/internals/formats.md`.
 ///
 /// @param metadataId the id of the metadata log
 /// @param offset a metadata offset at or after the last assignment of a new partition

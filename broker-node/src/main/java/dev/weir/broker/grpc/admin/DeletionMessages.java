@@ -18,7 +18,9 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
 
-/// Converts deletion plans and orphaned partitions to and from their protobuf messages. Stateless.
+/// Converts two kinds of admin results to and from protobuf: previews of the records that a
+/// configuration change would delete, and lists of orphaned partitions (directories unknown to the
+/// cluster metadata). Stateless.
 final class DeletionMessages {
 
     private static final int MAX_LISTED_PARTITIONS = 1_000;

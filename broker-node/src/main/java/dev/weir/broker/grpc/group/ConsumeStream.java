@@ -37,9 +37,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 
-/// Handles one `Consume` gRPC stream by running a consumer group member on the node, for a client
-/// that has only a generated stub. It fetches records, delivers them, and commits the offsets that
-/// the client reports as processed.
+/// Handles one `Consume` gRPC stream, which lets a client consume in a group without Weir's client
+/// library. The node runs the group member on the client's behalf: it fetches records, delivers
+/// them, and commits the offsets that the client reports as processed.
 ///
 /// ```
 ///   poll ─▶ delivery ─▶ client ─▶ processed ─▶ commit

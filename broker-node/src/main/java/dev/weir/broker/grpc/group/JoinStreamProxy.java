@@ -39,8 +39,8 @@ import org.jspecify.annotations.Nullable;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Future;
 
-/// Relays a group member's `Join` stream from the node that the client connected to, to the group's
-/// coordinator on this or another node.
+/// Proxies a consumer's group membership stream (the gRPC `Join` call) to the group's coordinator,
+/// which may be on this node or another.
 ///
 /// Until the first response, the proxy retries across coordinator changes. After that, a change
 /// ends the stream with an error and the member rejoins with its id. For backpressure, the next

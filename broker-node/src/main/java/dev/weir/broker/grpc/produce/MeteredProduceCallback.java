@@ -10,9 +10,9 @@ import dev.weir.metadata.image.TopicImage;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Wraps a [ProduceResponseCallback] to count rejections in the metrics. It also ensures that the
-/// outcome is reported at most once, and that the request's bytes are released exactly once before
-/// it.
+/// Wraps a [ProduceResponseCallback] to count rejected produce requests in the metrics. It also
+/// reports each request's outcome at most once, and releases the request's memory exactly once
+/// before doing so.
 final class MeteredProduceCallback implements ProduceResponseCallback {
 
     private final ProduceResponseCallback delegate;

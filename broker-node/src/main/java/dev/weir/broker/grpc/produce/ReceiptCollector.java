@@ -17,8 +17,8 @@ import java.util.Objects;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/// Collects the per-partition results of one produce request with structured (protobuf) records,
-/// and reports a single outcome once all of its batches have completed.
+/// Collects the per-partition results of one gRPC produce request whose records were split into
+/// several batches, and reports a single outcome once all batches have completed.
 ///
 /// Thread-safe.
 final class ReceiptCollector {

@@ -116,7 +116,9 @@ final class DerivedBrokerConfigs {
                 inUnit(millis.value(), converted.unit()),
                 millis.source() == Source.DEFAULT ? Source.DEFAULT : Source.FILE,
                 inUnit(millis.defaultValue(), converted.unit()),
-                "The value of `" + converted.key() + "` in this unit, rounded up.",
+                "The value of `"
+                        + converted.key()
+                        + "`, converted to the unit of this key and rounded up.",
                 false);
     }
 

@@ -16,8 +16,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// A [KafkaCall] for the part of a client's request that the gateway node serves itself. It passes
-/// the response to a callback for merging instead of writing it to the client.
+/// A [KafkaCall] that lets a node in gateway mode run part of a client's request on its own
+/// handlers. The response goes to a callback, to be merged with the other nodes' responses, instead
+/// of to the client.
 final class GatewayLocalCall implements KafkaCall {
 
     private final KafkaCall outer;

@@ -8,7 +8,8 @@ import dev.weir.broker.group.classic.core.Generation;
 
 import java.util.function.LongConsumer;
 
-/// Adds the records and responses that a classic group produces to its shard's [CoordinatorResult].
+/// Passes the output of a classic group's state machine (records to append and responses to send)
+/// to the [CoordinatorResult] that the group coordinator executes.
 record ClassicOutputAdapter(String group, PersistentGroupState contents, CoordinatorResult result)
         implements ClassicGroupOutput {
 

@@ -59,7 +59,7 @@ public record GroupSettings(
     }
 
     /// Returns how long offsets outlive the last member and the last commit. This is the cluster's
-    /// value; the node's own applies only until the founding nodes have reported theirs (ADR 29).
+    /// value; the node's own applies only until the founding nodes have reported theirs (ADR 0029).
     long effectiveOffsetsRetentionMs(ClusterImage image) {
         var key = ConfigKeys.OFFSETS_RETENTION_MS;
         var file = Map.of(key.name(), Long.toString(offsetsRetentionMs));

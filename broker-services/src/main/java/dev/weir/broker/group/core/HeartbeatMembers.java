@@ -12,8 +12,9 @@ import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 
-/// Handles the consumer group members that send heartbeats (KIP-848) instead of holding a stream
-/// open.
+/// Handles the members of a consumer group that use Kafka's `ConsumerGroupHeartbeat` protocol
+/// (KIP-848). Weir's own gRPC consumers, which keep a stream open instead of sending heartbeats,
+/// are handled elsewhere.
 ///
 /// Such a member acknowledges an assignment only if it changes what the member owns. To never wait
 /// for an acknowledgement that will not come, the coordinator follows these rules:

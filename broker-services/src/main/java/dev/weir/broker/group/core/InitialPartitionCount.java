@@ -6,8 +6,9 @@ import dev.weir.metadata.image.TopicImage;
 import java.util.Optional;
 import java.util.UUID;
 
-/// The id and partition count that a topic had when a consumer group first subscribed to it.
-/// Partition counts only grow, so this identifies the partitions that were created later.
+/// The id and partition count that a topic had when a consumer group first subscribed to it. The
+/// group uses the count to recognize partitions that were added later, and reads those from their
+/// first record.
 ///
 /// @param topicId empty if the topic did not exist
 /// @param partitions the partition count at that time

@@ -6,7 +6,8 @@ import dev.weir.common.TopicIdPartition;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/// Tracks which partitions one heartbeat member last reported as owned.
+/// Remembers which partitions a KIP-848 consumer last reported as owned in its heartbeats, so that
+/// the coordinator does not wait for an acknowledgement that the consumer will never send.
 ///
 /// KIP-848 clients send their owned partitions only when these change, and after a failed request.
 /// A client that receives an assignment equal to its last report may therefore never acknowledge

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
-/// The member epochs in which a partition was assigned to a group member and revoked from it.
+/// Records when a consumer group member gained and lost one partition, as two member epochs. The
+/// coordinator uses them to reject offset commits from an earlier period of ownership.
 ///
 /// @param assignedEpoch the member epoch that assigned the partition; a commit with an older epoch
 ///   belongs to an earlier period of ownership and is rejected

@@ -163,9 +163,9 @@ final class NodeReportFindings {
                     node + " spends too much time in garbage collection pauses",
                     "Its heap may be too small, or a lack of CPU or swapping may lengthen the"
                         + " pauses. Check the machine's load. If it is normal, increase the heap"
-                        + " (WEIR_HEAP) or reduce the node's load. Healthy nodes lead its"
-                        + " partitions where they have a replica in sync, until its pauses have"
-                        + " been normal for a while.");
+                        + " (WEIR_HEAP) or reduce the node's load. Until the pauses have been"
+                        + " normal for a while, leadership of this node's partitions moves to"
+                        + " in-sync replicas on healthy nodes where possible.");
         }
         var warning = report.process().clockWarning();
         if (!warning.isEmpty()) {

@@ -79,7 +79,7 @@ public record QuorumHealth(
                         availableVoters(),
                         voters.size(),
                         spareVoters() == 0
-                                ? "the cluster loses its controller if another one stops"
+                                ? "the cluster loses its controller if another voter stops"
                                 : spareVoters() + " more may fail");
     }
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.produce.core;
 
-/// Decides whether a producer's next batch for one partition goes to the local replica or is
-/// forwarded to another node. Batches on one route could overtake those on the other, so a batch
-/// takes the same route as the in-flight batches before it.
+/// Decides whether a producer's next batch for one partition is appended on this node or forwarded
+/// to a leader on another node. To preserve the order of batches, it keeps using the same route
+/// while earlier batches are in flight.
 ///
 /// A batch that the local replica rejects is forwarded instead. A batch may therefore go to the
 /// local replica only while none is being forwarded, and only in the same leader epoch as the other

@@ -10,9 +10,9 @@ import dev.weir.metadata.record.PartitionState;
 import java.util.List;
 import java.util.OptionalInt;
 
-/// Handles [ReportIncompleteLeader] by removing a leader that lacks committed records from the ISR
-/// and ELR, and electing the follower that reported it. The former leader then catches up as a
-/// follower.
+/// Replaces a partition leader after a follower reports that the leader lacks committed records
+/// ([ReportIncompleteLeader]). The controller removes the leader from the ISR and ELR and elects
+/// that follower. The former leader then catches up as a follower.
 ///
 /// Only reports from ISR or ELR members are accepted. Such a member keeps the high watermark from
 /// advancing, so demoting the leader loses nothing. Any other replica may itself lack records that
@@ -42,7 +42,8 @@ final class IncompleteLeaderDemotion {
                     Code.FENCED_LEADER_EPOCH,
                     "leader epoch "
                             + command.leaderEpoch()
-                            + " has no current leader; the partition is at leader epoch "
+                            + " is not current, or the partition has no leader; the partition is at"
+                            + " leader epoch "
                             + state.leaderEpoch());
         }
         var isMember =

@@ -8,8 +8,8 @@ import dev.weir.metadata.record.PartitionState;
 import java.util.Optional;
 import java.util.UUID;
 
-/// The fields that identify the sender in every command from a partition leader to the controller,
-/// with the checks that reject stale leaders.
+/// Identifies the partition leader that sent a command to the controller, and checks its epochs so
+/// that commands from a former leader are rejected.
 ///
 /// @param leaderEpoch the epoch in which the sender is the leader
 /// @param partitionEpoch the latest partition epoch that the sender has seen

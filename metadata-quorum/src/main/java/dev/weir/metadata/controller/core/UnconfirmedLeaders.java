@@ -11,9 +11,10 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Tracks newly elected partition leaders that have not yet confirmed that they know of their
-/// election. Until then, the controller keeps the partition's `recovering` replicas (those removed
-/// after an unclean restart) as fallback election candidates.
+/// Tracks newly elected partition leaders until their heartbeats show that they have learned of
+/// their election. Such a leader may fail before it ever leads, so until then the controller keeps
+/// fallback candidates: the partition's `recovering` replicas, which left the ISR or ELR after an
+/// unclean restart.
 ///
 /// A leader confirms by sending a heartbeat whose metadata offset is at least that of its election.
 /// Only partitions with `recovering` replicas are tracked. Owned by the controller and kept in

@@ -11,8 +11,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Prevents the quorum from starting as an empty cluster after an operator has discarded the
-/// metadata log on every voter (ADR 0024).
+/// Prevents the quorum from electing a leader with an empty metadata log after an operator has run
+/// `weir discard-history` on every voter. Such a leader would start the cluster again with no
+/// topics (ADR 0024).
 ///
 /// A `discarded-*` subdirectory proves that the cluster has a history. While one exists, this voter
 /// does not vote for any candidate with an empty log, including itself.
@@ -69,8 +70,9 @@ public final class DiscardedLogGuard {
             return Optional.empty();
         }
         return Optional.of(
-                "no voter has a metadata log, because 'weir discard-history' left none. The cluster"
-                        + " does not start empty. This node's log is kept in "
+                "no voter has a metadata log, because 'weir discard-history' was run on every"
+                        + " voter. The cluster will not start with empty metadata. This node's"
+                        + " discarded log is kept in "
                         + directory.resolve(PREFIX + "TIME")
                         + "; restore one voter as in 'Every voter has discarded its history' in"
                         + " docs/guides/runbook.md");

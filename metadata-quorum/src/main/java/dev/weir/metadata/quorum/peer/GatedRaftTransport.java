@@ -26,8 +26,9 @@ import java.lang.reflect.Proxy;
 import java.util.Collection;
 import java.util.Objects;
 
-/// Wraps the Ratis gRPC transport so that vote requests are sent only if the [VoterAdmissionGate]
-/// allows them.
+/// Wraps the gRPC transport of Ratis (the Raft library) to block this voter's outgoing vote
+/// requests until the [VoterAdmissionGate] allows them. The gate keeps a voter with a stale disk, a
+/// duplicate identity or a diverged log out of elections.
 ///
 /// Ratis has no client interceptor and no setting that prevents a newly started follower from
 /// starting elections, but it can load a transport by class name.

@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// Checks each message of one incoming Raft call with the [VoterAdmissionGate] before Ratis
-/// receives it.
+/// Filters the messages of one incoming Raft call before they reach Ratis (the Raft library). It
+/// asks the [VoterAdmissionGate], which blocks voters with a stale disk, a duplicate identity or a
+/// diverged log.
 ///
 /// A leader's entries wait until its log has been compared with this voter's. Its heartbeats do not
 /// wait, so that a slow comparison causes no election, but they do not advance the commit index

@@ -75,9 +75,9 @@ final class VoterDiagnostics {
             case Blocker.NotReached(var voters) ->
                     "this process does not vote, because "
                             + nodes(voters)
-                            + " did not reach it at this voter's quorum address. This is normal"
-                            + " for a few seconds after a start. If it lasts and this is a"
-                            + " copy of another node's disk, stop it; otherwise check"
+                            + " did not reach it at this voter's quorum address. This is normal for"
+                            + " a few seconds after a start. If it persists, stop this process if"
+                            + " it runs on a copy of another node's disk; otherwise check"
                             + " quorum.voters and the firewall";
         };
     }

@@ -19,8 +19,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
-/// Polls one other quorum voter for its status. It calls on request, retries with backoff until the
-/// two voters agree, and is idle otherwise.
+/// Polls another quorum voter for its status, which this voter needs before it exchanges Raft
+/// messages with it. Polling starts on request and is repeated with backoff until the two voters
+/// agree.
 ///
 /// Thread-safe. The calls run one at a time on a dedicated thread.
 final class VoterStatusClient implements AutoCloseable {

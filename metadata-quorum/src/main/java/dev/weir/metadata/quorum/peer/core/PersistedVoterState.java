@@ -7,9 +7,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// The state that a quorum voter stores beside its Raft log to detect that a disk is an outdated
-/// copy or that logs have diverged. Each run of a voter's process has a random *start id*, which
-/// the other voters record.
+/// The state that a quorum voter persists to detect that a voter's disk was restored from an old
+/// copy, or that two voters' logs have diverged. It is separate from Raft's term and vote.
+///
+/// Each run of a voter's process has a random *start id*, which the other voters record. A disk
+/// that lacks a start id that another voter recorded for it is an old copy.
 ///
 /// @param starts the start ids of this voter that the disk accounts for, oldest first
 /// @param peerStarts the latest known start id of each other voter, by peer id
