@@ -68,8 +68,9 @@ final class GroupLog {
         this.onFailure = onFailure;
     }
 
-    /// Returns whether an append has no outcome yet. Until it has one, the log must not be
-    /// reloaded, because the records could land after the point where the replay ended.
+    /// Returns whether an append is in flight or has ended with an unknown outcome. If so, the log
+    /// must not be reloaded in this epoch, because the records could be committed after the point
+    /// where the replay ended.
     boolean isAppending() {
         return isAppending;
     }
@@ -211,6 +212,7 @@ final class GroupLog {
 
     private void onAppended(
             ProduceOutcome outcome, Queue<ByteBuffer> batches, Runnable onCommitted) {
+        isAppending = isUnknown(outcome);
         switch (outcome) {
             case ProduceOutcome.Accepted _ -> {
                 batches.remove();
@@ -227,6 +229,17 @@ final class GroupLog {
             }
             default -> onFailure.accept(outcome.toString());
         }
+    }
+
+    /// Returns whether the batch may be in the log without being committed.
+    private static boolean isUnknown(ProduceOutcome outcome) {
+        return switch (outcome) {
+            case ProduceOutcome.Rejected rejected -> rejected.outcomeUnknown();
+            case ProduceOutcome.LogDirOffline offline -> offline.outcomeUnknown();
+            case ProduceOutcome.Closed closed -> closed.outcomeUnknown();
+            case ProduceOutcome.TimedOut _ -> true;
+            default -> false;
+        };
     }
 
     private void retryLater(Runnable task) {

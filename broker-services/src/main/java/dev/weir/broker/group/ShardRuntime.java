@@ -77,7 +77,7 @@ final class ShardRuntime {
         return state == State.CLOSED;
     }
 
-    /// Returns whether one of this shard's appends has no outcome yet.
+    /// Returns whether one of this shard's appends is in flight or has an unknown outcome.
     boolean isAppending() {
         return log.isAppending();
     }
