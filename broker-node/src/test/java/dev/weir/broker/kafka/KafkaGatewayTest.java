@@ -7,11 +7,16 @@ import dev.weir.broker.TestNode;
 import dev.weir.broker.ThreeNodeCluster;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
+import dev.weir.kafka.KafkaApi;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.GroupListing;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -23,6 +28,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /// Tests Kafka clients that can reach only one of three nodes, through a forwarded port.
@@ -86,6 +92,43 @@ class KafkaGatewayTest {
                             node ->
                                     assertThat(node.host() + ":" + node.port())
                                             .isEqualTo(bootstrap));
+        }
+    }
+
+    @Test
+    void offsetFetchReachesCoordinatorOfEveryGroup() throws Exception {
+        var names = IntStream.range(0, 30).mapToObj(n -> "batched-" + n).toList();
+        var request =
+                new OffsetFetchRequestData()
+                        .setGroups(
+                                names.stream()
+                                        .map(
+                                                name ->
+                                                        new OffsetFetchRequestGroup()
+                                                                .setGroupId(name)
+                                                                .setTopics(null))
+                                        .toList());
+
+        // The request fails for some groups until all coordinators have loaded their partitions.
+        long endNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+        var groups = fetchOffsets(request);
+        while (groups.stream().anyMatch(group -> group.errorCode() != 0)
+                && System.nanoTime() - endNs < 0) {
+            Thread.sleep(50);
+            groups = fetchOffsets(request);
+        }
+
+        assertThat(groups).extracting(OffsetFetchResponseGroup::errorCode).containsOnly((short) 0);
+        assertThat(groups)
+                .extracting(OffsetFetchResponseGroup::groupId)
+                .containsExactlyInAnyOrderElementsOf(names);
+    }
+
+    private static List<OffsetFetchResponseGroup> fetchOffsets(OffsetFetchRequestData request)
+            throws IOException {
+        try (var raw = new RawKafkaClient(cluster.node(2).port())) {
+            return raw.call(KafkaApi.OFFSET_FETCH, 8, request, new OffsetFetchResponseData())
+                    .groups();
         }
     }
 

@@ -25,6 +25,7 @@ import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetDeleteResponseData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
@@ -76,17 +77,38 @@ record GroupGatewayRegistrar(GatewayRouter nodes, KafkaHandlerRegistry handlers)
                 ConsumerGroupHeartbeatRequestData::new,
                 ConsumerGroupHeartbeatResponseData::new,
                 ConsumerGroupHeartbeatRequestData::groupId);
-        // Routed by the first group: most clients name only one, and those that name several expect
-        // them to share a coordinator.
-        registerSingleGroup(
+        registerOffsetFetch();
+        registerMultiGroup();
+    }
+
+    /// Up to version 7, a request names one group. Later versions have a list of groups instead.
+    private void registerOffsetFetch() {
+        var singleGroup =
+                new CoordinatorForwardingHandler<>(
+                        nodes,
+                        KafkaApi.OFFSET_FETCH,
+                        OffsetFetchResponseData::new,
+                        OffsetFetchRequestData::groupId);
+        var multiGroup =
+                new FanOutHandler<OffsetFetchRequestData, OffsetFetchResponseData>(
+                        nodes,
+                        KafkaApi.OFFSET_FETCH,
+                        OffsetFetchResponseData::new,
+                        new GroupFanOut<>(
+                                nodes,
+                                OffsetFetchRequestData::groups,
+                                OffsetFetchRequestGroup::groupId,
+                                (request, groups) ->
+                                        new OffsetFetchRequestData()
+                                                .setRequireStable(request.requireStable())
+                                                .setGroups(groups),
+                                (merged, part) -> merged.groups().addAll(part.groups())));
+        handlers.register(
                 KafkaApi.OFFSET_FETCH,
                 OffsetFetchRequestData::new,
-                OffsetFetchResponseData::new,
-                request ->
-                        request.groups().isEmpty()
-                                ? request.groupId()
-                                : request.groups().getFirst().groupId());
-        registerMultiGroup();
+                (request, call) ->
+                        (request.groups().isEmpty() ? singleGroup : multiGroup)
+                                .handle(request, call));
     }
 
     private <Q extends ApiMessage> void registerSingleGroup(
