@@ -54,8 +54,8 @@ record OfflinePartition(
 
     @Override
     public void produce(ProduceParams command, ProduceListener listener) {
-        listener.onBatchReleased();
         listener.onOutcome(new ProduceOutcome.LogDirOffline(reason, false));
+        listener.onBatchReleased();
     }
 
     @Override
