@@ -4,6 +4,7 @@ package dev.weir.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.ByteArrayOutputStream;
+import java.util.HexFormat;
 
 /// Converts between option text and bytes, using UTF-8 and the escapes `\n`, `\t`, `\r`, `\0`, `\\`
 /// and `\xHH`. For example, a shell passes `'\t'` as two characters, which this class turns into a
@@ -68,14 +69,11 @@ final class EscapeSequences {
     }
 
     private static int hexByte(String option, String text, int index) {
-        var value =
-                index + 2 <= text.length()
-                        ? Character.digit(text.charAt(index), 16) * 16
-                                + Character.digit(text.charAt(index + 1), 16)
-                        : -1;
-        if (value < 0) {
+        if (index + 2 > text.length()
+                || !HexFormat.isHexDigit(text.charAt(index))
+                || !HexFormat.isHexDigit(text.charAt(index + 1))) {
             throw new CommandFailedException(option + " has \\x without two hexadecimal digits");
         }
-        return value;
+        return HexFormat.fromHexDigits(text, index, index + 2);
     }
 }

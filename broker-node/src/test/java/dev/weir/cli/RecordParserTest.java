@@ -25,6 +25,16 @@ class RecordParserTest {
     }
 
     @Test
+    void hexEscapeNeedsTwoHexadecimalDigits() {
+        assertThat(EscapeSequences.unescape("--delimiter", "\\x1f\\xFF"))
+                .containsExactly(0x1f, 0xff);
+        for (var text : List.of("\\x1g", "\\xg1", "\\x1", "\\x")) {
+            assertThatThrownBy(() -> EscapeSequences.unescape("--delimiter", text), "%s", text)
+                    .hasMessage("--delimiter has \\x without two hexadecimal digits");
+        }
+    }
+
+    @Test
     void nullValueTextBecomesNull() {
         var parser = new RecordParser("t", null, null, TAB, "NULL".getBytes(UTF_8), List.of());
 
