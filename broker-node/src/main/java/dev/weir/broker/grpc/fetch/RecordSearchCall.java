@@ -135,8 +135,11 @@ final class RecordSearchCall {
     ///
     /// @throws ApiException if a limit or the filter is invalid
     static void validate(SearchRequest request) {
-        if (request.getMaxRecords() < 0 || request.getMaxValueBytes() < 0) {
-            throw new ApiException(ApiError.badField("max", "must be 0 or more"));
+        if (request.getMaxRecords() < 0) {
+            throw new ApiException(ApiError.badField("max_records", "must be 0 or more"));
+        }
+        if (request.getMaxValueBytes() < 0) {
+            throw new ApiException(ApiError.badField("max_value_bytes", "must be 0 or more"));
         }
         var _ = RecordSearchFilter.of(request.getFilter());
     }
