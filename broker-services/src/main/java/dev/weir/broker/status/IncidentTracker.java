@@ -34,6 +34,7 @@ public final class IncidentTracker implements ImageListener {
         long nowMs = isFirst ? UNKNOWN_TIME : System.currentTimeMillis();
         isFirst = false;
         unhealthySinceMs.keySet().removeIf(id -> image.topics().partition(id).isEmpty());
+        fencedSinceMs.keySet().removeIf(nodeId -> image.brokers().broker(nodeId).isEmpty());
         for (var topic : image.topics().all()) {
             for (int i = 0; i < topic.partitions().size(); i++) {
                 updatePartition(
