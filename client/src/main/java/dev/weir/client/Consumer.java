@@ -67,6 +67,9 @@ public final class Consumer implements AutoCloseable {
     /// the reader yet.
     private final Set<TopicPartition> withoutPosition = new HashSet<>();
 
+    /// The partitions in [#withoutPosition] that are paused. The seek pauses them in the reader.
+    private final Set<TopicPartition> pausedWithoutPosition = new HashSet<>();
+
     private final AtomicBoolean isWakeupRequested = new AtomicBoolean();
     private final ConsumerStats stats = new ConsumerStats();
     private ProcessingProgress progress;
@@ -256,22 +259,37 @@ public final class Consumer implements AutoCloseable {
         lastPolled = null;
         withoutPosition.remove(partition);
         reader.assign(partition, position, topicId);
+        if (pausedWithoutPosition.remove(partition)) {
+            reader.pause(partition);
+        }
     }
 
     /// Stops returning records from these partitions until [#resume]. They remain assigned to this
     /// consumer.
     ///
-    /// @throws IllegalArgumentException if a partition is not assigned or has no starting position
+    /// @throws IllegalArgumentException if a partition is not assigned
     public void pause(Collection<TopicPartition> partitions) {
-        partitions.forEach(reader::pause);
+        for (var partition : partitions) {
+            if (withoutPosition.contains(partition)) {
+                pausedWithoutPosition.add(partition);
+            } else {
+                reader.pause(partition);
+            }
+        }
     }
 
     /// Resumes paused partitions at their positions. Has no effect on partitions that are not
     /// paused.
     ///
-    /// @throws IllegalArgumentException if a partition is not assigned or has no starting position
+    /// @throws IllegalArgumentException if a partition is not assigned
     public void resume(Collection<TopicPartition> partitions) {
-        partitions.forEach(reader::resume);
+        for (var partition : partitions) {
+            if (withoutPosition.contains(partition)) {
+                pausedWithoutPosition.remove(partition);
+            } else {
+                reader.resume(partition);
+            }
+        }
     }
 
     /// Returns the offset of the next record that a poll will return, or empty until the starting
@@ -441,6 +459,7 @@ public final class Consumer implements AutoCloseable {
     private void stopPartition(TopicPartition partition) {
         assigned.remove(partition);
         withoutPosition.remove(partition);
+        pausedWithoutPosition.remove(partition);
         progress.remove(partition);
         reader.unassign(partition);
     }

@@ -312,6 +312,27 @@ class ConsumerTest {
     }
 
     @Test
+    void pausesAndResumesPartitionsThatAwaitSeek() {
+        group.assign(0, 1);
+        append(0, 0, 10);
+        append(1, 100, 110);
+        try (var consumer = consumer(manual().noAutoOffsetReset())) {
+            assertThatThrownBy(() -> consumer.poll(LONG))
+                    .isInstanceOf(ClientException.NoOffsetForPartition.class);
+
+            consumer.pause(Set.of(P0, P1));
+            consumer.resume(Set.of(P1));
+            consumer.seek(P0, StartPosition.at(0));
+            consumer.seek(P1, StartPosition.at(0));
+
+            assertThat(values(consumer, 10)).isEqualTo(numbers(100, 110));
+            assertThat(consumer.poll(SHORT)).isEmpty();
+            consumer.resume(Set.of(P0));
+            assertThat(values(consumer, 10)).isEqualTo(numbers(0, 10));
+        }
+    }
+
+    @Test
     void resetsOutOfRangeOffset() {
         append(0, 0, 30);
         group.committed.put(0, 31L);
