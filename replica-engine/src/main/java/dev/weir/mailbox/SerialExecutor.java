@@ -28,7 +28,8 @@ public final class SerialExecutor {
     /// never nested.
     ///
     /// @throws RejectedExecutionException if the underlying executor rejects the work; the task
-    ///   will not run
+    ///   will not run. Tasks that other threads submitted during the rejected call stay queued
+    ///   until the next call, so if the executor can reject work, submit from one thread at a time.
     public void run(Runnable event) {
         synchronized (queue) {
             queue.add(event);
