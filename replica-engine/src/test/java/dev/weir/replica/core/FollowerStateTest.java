@@ -55,6 +55,13 @@ class FollowerStateTest {
         return opened.getFirst();
     }
 
+    /// Like [#opened], but fails if any other message was sent instead of discarding it.
+    private ReplicaMessage.OpenSession openedWithoutAck() {
+        var sent = follower.sent(ReplicaMessage.class);
+        assertThat(sent).hasExactlyElementsOfTypes(ReplicaMessage.OpenSession.class);
+        return (ReplicaMessage.OpenSession) sent.getFirst();
+    }
+
     private boolean opensNothing() {
         return follower.sent(ReplicaMessage.OpenSession.class).isEmpty();
     }
@@ -366,13 +373,13 @@ class FollowerStateTest {
     void newLeaderEpochEndsSession() {
         var session = follow(Durability.FSYNC, true).session();
         push(session, 9, 1, 2);
+        assertThat(acks()).hasSize(1);
 
         follower.image(ledBy(3, 6, 6, true), config(Durability.FSYNC, 1));
         push(session, 10, 1, 2);
 
         assertThat(logEnd()).isEqualTo(10);
-        assertThat(opened().leaderEpoch()).isEqualTo(6);
-        assertThat(follower.sent(ReplicaMessage.Ack.class)).isEmpty();
+        assertThat(openedWithoutAck().leaderEpoch()).isEqualTo(6);
     }
 
     @Test
@@ -554,11 +561,10 @@ class FollowerStateTest {
         follower.log.epochs = LeaderEpochHistory.empty();
         follower.step(new ReplicaEvent.ResetDone(20));
 
-        var next = opened();
+        var next = openedWithoutAck();
         assertThat(next.fetchOffset()).isEqualTo(20);
         assertThat(next.lastEpoch()).isEqualTo(-1);
         assertThat(follower.highWatermark()).isEqualTo(20);
-        assertThat(acks()).isEmpty();
     }
 
     @Test
