@@ -17,7 +17,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.TreeMap;
+import java.util.TreeSet;
 
 /// Tests image lookups, retention and recovery from corruption in [FileMetadataHistory].
 class FileMetadataHistoryTest {
@@ -138,14 +141,27 @@ class FileMetadataHistoryTest {
     @Test
     void truncatesTornTailAtAnyPosition() throws IOException {
         open(GENEROUS);
-        batches.generate(10, this::append);
-        history.close();
         var file = only(".deltas");
+        var offsetByLength = new TreeMap<>(Map.of(0, 0L));
+        var lengths = new TreeSet<Integer>();
+        for (var i = 0; i < 10; i++) {
+            batches.generate(1, this::append);
+            var end = (int) Files.size(file);
+            offsetByLength.put(end, batches.image().offset());
+            lengths.addAll(List.of(end - 1, end));
+        }
+        history.close();
         var whole = Files.readAllBytes(file);
-
         for (var length = 0; length < whole.length; length += 13) {
+            lengths.add(length);
+        }
+
+        for (int length : lengths) {
             Files.write(file, Arrays.copyOf(whole, length));
             open(GENEROUS);
+            assertThat(history.latestOffset())
+                    .as("the last complete batch in %d bytes", length)
+                    .isEqualTo(offsetByLength.floorEntry(length).getValue());
             assertAllImagesReadable(0, history.latestOffset());
             history.close();
         }
