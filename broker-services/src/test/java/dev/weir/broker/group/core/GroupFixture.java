@@ -72,6 +72,17 @@ public final class GroupFixture {
         apply(shard.onMetadataChanged(image, time()));
     }
 
+    /// Creates a topic with one partition on each of the given nodes, in order.
+    void createTopicOnNodes(String name, int... nodes) {
+        var records = new ArrayList<MetadataRecord>();
+        records.add(new TopicCreated(topicId(name), name));
+        for (int partition = 0; partition < nodes.length; partition++) {
+            records.add(new PartitionCreated(topicId(name), partition, onNode(nodes[partition])));
+        }
+        image = image.with(records);
+        apply(shard.onMetadataChanged(image, time()));
+    }
+
     /// Sets a configuration key of the group.
     void configure(String key, int value) {
         image =

@@ -131,6 +131,19 @@ class TargetAssignmentBuilderTest {
 
     @Test
     void rackAssignorBalancesAcrossRacks() {
+        topics.createTopicOnNodes("t", 1, 1, 2, 2);
+        topics.image = topics.image.with(List.of(broker(1, "east"), broker(2, "west")));
+        var east = member("b", AssignmentStrategy.RACK, "east", names("t"), partitions());
+        var west = member("a", AssignmentStrategy.RACK, "west", names("t"), partitions(0, 1, 2, 3));
+
+        var target = TargetAssignmentBuilder.build(topics.image, List.of(west, east));
+
+        assertThat(target.get("b")).isEqualTo(partitions(0, 1));
+        assertThat(target.get("a")).isEqualTo(partitions(2, 3));
+    }
+
+    @Test
+    void rackAssignorPrefersBalanceToLocality() {
         topics.createTopic("t", 4);
         topics.image = topics.image.with(List.of(broker(1, "here")));
         var near = member("b", AssignmentStrategy.RACK, "here", names("t"), partitions());
@@ -163,7 +176,7 @@ class TargetAssignmentBuilderTest {
                 new BrokerRegistration(
                         node,
                         new UUID(5, node),
-                        1,
+                        node,
                         endpoint,
                         endpoint,
                         Optional.of(rack),
