@@ -2,17 +2,17 @@
 package dev.weir.broker;
 
 import dev.weir.broker.ShutdownSequence.Component;
-import dev.weir.broker.admin.LocalNodeStorage;
-import dev.weir.broker.admin.RetentionMonitor;
+import dev.weir.broker.admin.LocalNodeStorageAdmin;
+import dev.weir.broker.admin.RetentionWarningMonitor;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.LoopbackCheck;
 import dev.weir.broker.config.VoterConfig;
 import dev.weir.broker.controller.IncarnationProbe;
-import dev.weir.broker.dns.PeerNameRefresher;
+import dev.weir.broker.dns.PeerDnsPrefetcher;
 import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.grpc.GrpcServer;
-import dev.weir.broker.grpc.ServerIdentity;
+import dev.weir.broker.grpc.ServerInfoProvider;
 import dev.weir.broker.grpc.fetch.RepairFetcher;
 import dev.weir.broker.lifecycle.BrokerLifecycleManager;
 import dev.weir.broker.lifecycle.ControllerRequestRelay;
@@ -26,16 +26,16 @@ import dev.weir.broker.lifecycle.core.LifecycleSettings;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.logging.Logging;
 import dev.weir.broker.metadata.AppliedOffsetTracker;
-import dev.weir.broker.metadata.FileConfigReporter;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metadata.ProducerIdAllocator;
 import dev.weir.broker.metadata.ReplicaAssignmentApplier;
+import dev.weir.broker.metadata.TopicDefaultsReporter;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.NodeChannels;
 import dev.weir.broker.net.PeerChannels;
-import dev.weir.broker.problem.NodeProblems;
-import dev.weir.broker.problem.RejectedRegistrations;
+import dev.weir.broker.problem.NodeProblemRegistry;
+import dev.weir.broker.problem.RejectedRegistrationReporter;
 import dev.weir.broker.replication.DeferredReplicaLinks;
 import dev.weir.broker.replication.ReplicationTransport;
 import dev.weir.broker.security.Authorizer;
@@ -43,11 +43,11 @@ import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.timing.PauseDetector;
 import dev.weir.replica.Partition;
-import dev.weir.replica.PartitionPorts;
+import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.DataDirectory;
+import dev.weir.replica.storage.DirectoryDependencies;
 import dev.weir.replica.storage.DirectoryOpener;
-import dev.weir.replica.storage.DirectoryPorts;
 import dev.weir.replica.storage.PartitionRegistry;
 
 import io.grpc.Channel;
@@ -95,7 +95,7 @@ public final class BrokerNode implements AutoCloseable {
     private final NodeReadiness state = new NodeReadiness();
     private final NodeMetrics metrics = new NodeMetrics();
     private final AppliedOffsetTracker assignedOffset = new AppliedOffsetTracker();
-    private final NodeProblems problems = new NodeProblems();
+    private final NodeProblemRegistry problems = new NodeProblemRegistry();
     private final GcMonitor gc = new GcMonitor();
     private final ShutdownSequence shutdown = new ShutdownSequence();
     private final ServiceWiring.Budgets budgets;
@@ -178,7 +178,7 @@ public final class BrokerNode implements AutoCloseable {
     }
 
     /// Returns the registry of this node's problems, which are reported in the cluster's health.
-    public NodeProblems problems() {
+    public NodeProblemRegistry problems() {
         return problems;
     }
 
@@ -205,12 +205,12 @@ public final class BrokerNode implements AutoCloseable {
         shutdown.add(Component.METERS, metrics::close);
         var links = new DeferredReplicaLinks();
         var requests = new ControllerRequestRelay();
-        var ports = new PartitionPorts(links, requests, this::onReplicationBytesHeld);
+        var ports = new PartitionDependencies(links, requests, this::onReplicationBytesHeld);
         var data =
                 DataDirectories.open(
                         ComponentConfigs.dataDirectory(config),
                         config.extraDataDirs(),
-                        new DirectoryPorts(ports, requests::directoryFailed),
+                        new DirectoryDependencies(ports, requests::directoryFailed),
                         opener);
         shutdown.add(Component.DATA, data::close);
         partitions = data.partitions();
@@ -240,7 +240,7 @@ public final class BrokerNode implements AutoCloseable {
         NodeGauges.register(
                 metrics,
                 new NodeGauges.Sources(state, data, source, assignedOffset, stallMonitor, gc));
-        var retention = new RetentionMonitor(config, data, problems);
+        var retention = new RetentionWarningMonitor(config, data, problems);
         services =
                 createServices(
                         data,
@@ -250,7 +250,7 @@ public final class BrokerNode implements AutoCloseable {
                         stallMonitor);
         shutdown.add(Component.SERVICES, services::close);
         NodeGauges.registerBudgets(metrics, services.budgets());
-        shutdown.add(Component.PEER_NAMES, PeerNameRefresher.start(source));
+        shutdown.add(Component.PEER_NAMES, PeerDnsPrefetcher.start(source));
         var incarnationWatcher = new IncarnationWatcher(loop, replication::updateIncarnations);
         shutdown.add(Component.INCARNATION_WATCHER, source.subscribe(incarnationWatcher)::close);
         var internal = internalServices(metadata, services, replication);
@@ -282,7 +282,7 @@ public final class BrokerNode implements AutoCloseable {
 
     /// Logs a warning if the data directory turns out to be an older copy. The subscription ends
     /// when the metadata source is closed.
-    private void warnIfOlderCopy(DataDirectories data, NodeMetadata metadata) {
+    private void warnIfOlderCopy(DataDirectories data, NodeMetadataAccess metadata) {
         Runnable warn =
                 () -> {
                     if (!metadata.hasLoggedOlderCopy()) {
@@ -300,11 +300,11 @@ public final class BrokerNode implements AutoCloseable {
         var _ = metadata.source().subscribe(detector);
     }
 
-    private NodeMetadata startMetadata(EventLoops loops) {
+    private NodeMetadataAccess startMetadata(EventLoops loops) {
         var metadata =
                 config.isObserver()
                         ? new ObserverMetadata(config, loops)
-                        : VoterMetadata.start(config, loops, metrics.registry(), halt);
+                        : VoterMetadataAccess.start(config, loops, metrics.registry(), halt);
         shutdown.add(Component.METADATA, metadata::close);
         shutdown.add(Component.LEADERSHIP, metadata::transferLeadership);
         return metadata;
@@ -312,14 +312,17 @@ public final class BrokerNode implements AutoCloseable {
 
     /// Returns the gRPC services of the internal listener.
     private static List<ServerServiceDefinition> internalServices(
-            NodeMetadata metadata, ServiceWiring clientServices, ReplicationTransport replication) {
+            NodeMetadataAccess metadata,
+            ServiceWiring clientServices,
+            ReplicationTransport replication) {
         var internal = new ArrayList<>(clientServices.forwardedServices());
         internal.addAll(metadata.services());
         internal.add(replication.service());
         return internal;
     }
 
-    private ServerServiceDefinition identityService(DataDirectories data, NodeMetadata metadata) {
+    private ServerServiceDefinition identityService(
+            DataDirectories data, NodeMetadataAccess metadata) {
         var identity =
                 new IncarnationProbe(
                         data.startupState().incarnation(),
@@ -331,7 +334,7 @@ public final class BrokerNode implements AutoCloseable {
                         metadata.lastRejection()
                                 .flatMap(
                                         last ->
-                                                RejectedRegistrations.problem(
+                                                RejectedRegistrationReporter.problem(
                                                         last,
                                                         metadata.source().image(),
                                                         System.nanoTime())));
@@ -366,7 +369,7 @@ public final class BrokerNode implements AutoCloseable {
 
     private ServiceWiring createServices(
             DataDirectories data,
-            RetentionMonitor retention,
+            RetentionWarningMonitor retention,
             MetadataSource metadata,
             PeerChannels peers,
             StallMonitor stallMonitor) {
@@ -386,7 +389,7 @@ public final class BrokerNode implements AutoCloseable {
                         data.clock()::mayExpire);
         shutdown.add(Component.GROUPS, groups::close);
         var identity =
-                new ServerIdentity(
+                new ServerInfoProvider(
                         config.clusterId(),
                         config.nodeId(),
                         BuildInfo.version(),
@@ -401,7 +404,7 @@ public final class BrokerNode implements AutoCloseable {
                         metadata,
                         peers,
                         data.partitions(),
-                        new LocalNodeStorage(data, retention::checkOrphans),
+                        new LocalNodeStorageAdmin(data, retention::checkOrphans),
                         assignedOffset,
                         data::oldestFlushMs,
                         stallMonitor,
@@ -433,14 +436,14 @@ public final class BrokerNode implements AutoCloseable {
     /// unfenced.
     private BrokerLifecycleManager join(
             DataDirectories data,
-            RetentionMonitor retention,
-            NodeMetadata metadata,
+            RetentionWarningMonitor retention,
+            NodeMetadataAccess metadata,
             StallMonitor stallMonitor,
             ControllerRequestRelay requests) {
         var source = metadata.source();
         var joined = new CompletableFuture<BrokerLifecycleManager>();
         var reporter =
-                new FileConfigReporter(
+                new TopicDefaultsReporter(
                         source.gateway(),
                         config.nodeId(),
                         config.quorumVoters().stream().map(VoterConfig::nodeId).toList(),

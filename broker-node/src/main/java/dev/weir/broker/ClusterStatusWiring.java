@@ -12,10 +12,10 @@ import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.status.ClusterStatusCollector;
 import dev.weir.broker.status.ClusterStatusService;
 import dev.weir.broker.status.DiskSpaceReader;
-import dev.weir.broker.status.IncidentTracker;
 import dev.weir.broker.status.LocalNodeReporter;
-import dev.weir.broker.status.NodeMonitor;
-import dev.weir.broker.status.PeerMonitor;
+import dev.weir.broker.status.NodeSymptomSampler;
+import dev.weir.broker.status.OutageStartTracker;
+import dev.weir.broker.status.PeerReachabilityMonitor;
 import dev.weir.broker.status.PeerReportClient;
 import dev.weir.broker.status.TrafficSampler;
 import dev.weir.mailbox.StreamTimer;
@@ -29,7 +29,7 @@ import java.util.List;
 ///
 /// @param incidents must be subscribed to metadata changes by the caller
 record ClusterStatusWiring(
-        ClusterStatusService statusService, HealthService health, IncidentTracker incidents) {
+        ClusterStatusService statusService, HealthService health, OutageStartTracker incidents) {
 
     static ClusterStatusWiring start(
             ServiceWiring.Dependencies dependencies,
@@ -46,7 +46,7 @@ record ClusterStatusWiring(
                         metadata,
                         new LogBoundsFetcher(forwarding, dependencies.partitions()),
                         forwarding.timers());
-        var incidents = new IncidentTracker();
+        var incidents = new OutageStartTracker();
         var health =
                 new HealthService(
                         metadata,
@@ -69,11 +69,13 @@ record ClusterStatusWiring(
         int nodeId = dependencies.identity().nodeId();
         var traffic = new TrafficSampler(metrics::producedBytes, metrics::fetchedBytes, timers);
         traffic.start();
-        var peers = new PeerMonitor(nodeId, dependencies.metadata()::image, reporters, timers);
+        var peers =
+                new PeerReachabilityMonitor(
+                        nodeId, dependencies.metadata()::image, reporters, timers);
         peers.start();
         var monitor =
-                new NodeMonitor(
-                        new NodeMonitor.Sources(
+                new NodeSymptomSampler(
+                        new NodeSymptomSampler.Sources(
                                 dependencies.metadata(),
                                 dependencies.assignedOffset()::offset,
                                 dependencies.partitions(),

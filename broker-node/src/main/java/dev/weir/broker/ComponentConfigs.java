@@ -5,7 +5,7 @@ import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.ConfigException;
 import dev.weir.broker.config.HostPort;
-import dev.weir.broker.group.core.GroupSettings;
+import dev.weir.broker.group.core.GroupCoordinatorSettings;
 import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.net.NodeChannels;
@@ -20,7 +20,7 @@ import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.replica.shell.PartitionContext;
 import dev.weir.replica.storage.DataDirectory;
 import dev.weir.replica.storage.DataDirectoryConfig;
-import dev.weir.replica.storage.LogScrubber;
+import dev.weir.replica.storage.DirectoryScrubber;
 import dev.weir.replica.storage.NodeStorageStartupState;
 import dev.weir.replica.storage.StorageException;
 
@@ -40,7 +40,7 @@ final class ComponentConfigs {
     /// one call for each of its clients' streams.
     private static final int MAX_INTERNAL_CALLS = 16_384;
 
-    private static final FileDescriptorLimits DESCRIPTORS = FileDescriptorLimits.ofThisProcess();
+    private static final FileDescriptorBudget DESCRIPTORS = FileDescriptorBudget.ofThisProcess();
 
     /// The default credit of a produce stream, unless one message may be larger.
     private static final long PRODUCE_CREDIT_BYTES = 4 << 20;
@@ -82,7 +82,7 @@ final class ComponentConfigs {
                 config.get(BrokerConfigKey.REPLICA_LAG_TIME_MAX_MS),
                 config.get(BrokerConfigKey.LOG_RETENTION_CHECK_INTERVAL_MS),
                 LogDirectoryConfig.DEFAULT.withMaxOpenFiles(DESCRIPTORS.logFiles()),
-                new LogScrubber.Rate(
+                new DirectoryScrubber.Rate(
                         config.get(BrokerConfigKey.LOG_SCRUB_BYTES_PER_SECOND),
                         config.get(BrokerConfigKey.LOG_SCRUB_INTERVAL_MS)));
     }
@@ -192,9 +192,9 @@ final class ComponentConfigs {
                 config.clusterId());
     }
 
-    static GroupSettings groups(BrokerConfig config) {
+    static GroupCoordinatorSettings groups(BrokerConfig config) {
         var retention = ConfigKeys.OFFSETS_RETENTION_MS;
-        return new GroupSettings(
+        return new GroupCoordinatorSettings(
                 config.get(BrokerConfigKey.GROUP_SESSION_TIMEOUT_MS),
                 GROUP_RECONNECT_MS,
                 MAX_GROUP_MEMBERS,

@@ -2,7 +2,7 @@
 package dev.weir.broker;
 
 import dev.weir.broker.admin.AdminServices;
-import dev.weir.broker.admin.QuorumReplicationService;
+import dev.weir.broker.admin.QuorumProgressService;
 import dev.weir.broker.admin.ReplicaDiskUsageService;
 import dev.weir.broker.group.GroupMembershipService;
 import dev.weir.broker.group.GroupRouter;
@@ -28,7 +28,7 @@ import dev.weir.broker.kafka.records.ProduceHandler;
 import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.produce.ProduceService;
-import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.kafka.KafkaApi;
 import dev.weir.mailbox.StreamTimer;
@@ -51,21 +51,21 @@ import java.util.List;
 final class KafkaAdapterFactory {
 
     private final ServiceWiring.Dependencies dependencies;
-    private final PartitionRouter router;
+    private final RequestPartitionResolver router;
     private final AccessControl access;
     private final ProduceService produceService;
     private final AdminServices admin;
-    private final QuorumReplicationService quorum;
+    private final QuorumProgressService quorum;
     private final StreamTimer timers;
     private final GroupRouter groups;
 
     KafkaAdapterFactory(
             ServiceWiring.Dependencies dependencies,
-            PartitionRouter router,
+            RequestPartitionResolver router,
             AccessControl access,
             ProduceService produceService,
             AdminServices admin,
-            QuorumReplicationService quorum,
+            QuorumProgressService quorum,
             GroupRouter groups,
             StreamTimer timers) {
         this.groups = groups;

@@ -4,10 +4,10 @@ package dev.weir.broker;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.group.core.GroupMemoryBudget;
-import dev.weir.broker.limits.FetchMemory;
-import dev.weir.broker.limits.ListenerMemory;
+import dev.weir.broker.limits.FetchMemoryLimiter;
+import dev.weir.broker.limits.ListenerMemoryBudgets;
 import dev.weir.broker.limits.MemoryBudget;
-import dev.weir.broker.limits.ResponseMemory;
+import dev.weir.broker.limits.ResponseMemoryLimiter;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.replica.core.ReplicationLane;
 
@@ -45,17 +45,17 @@ record MemoryLimits(long clientBytes, long forwardedBytes, long laneBytes) {
     }
 
     /// Creates the budgets of the client listener.
-    ListenerMemory forClients() {
-        return new ListenerMemory(
+    ListenerMemoryBudgets forClients() {
+        return new ListenerMemoryBudgets(
                 new MemoryBudget(clientBytes),
                 new MemoryBudget(clientBytes),
-                new FetchMemory(4 * clientBytes),
-                new ResponseMemory(4 * clientBytes, StreamTimer::nowMs));
+                new FetchMemoryLimiter(4 * clientBytes),
+                new ResponseMemoryLimiter(4 * clientBytes, StreamTimer::nowMs));
     }
 
     /// Creates the limit for large batches in `Consume` streams.
-    FetchMemory forConsumeStreams() {
-        return new FetchMemory(3 * clientBytes);
+    FetchMemoryLimiter forConsumeStreams() {
+        return new FetchMemoryLimiter(3 * clientBytes);
     }
 
     /// Creates the limit for the subscriptions of all fetch streams.
@@ -64,11 +64,11 @@ record MemoryLimits(long clientBytes, long forwardedBytes, long laneBytes) {
     }
 
     /// Creates the budgets of the internal listener.
-    ListenerMemory forNodes() {
-        return new ListenerMemory(
+    ListenerMemoryBudgets forNodes() {
+        return new ListenerMemoryBudgets(
                 new MemoryBudget(forwardedBytes),
                 new MemoryBudget(forwardedBytes),
-                new FetchMemory(2 * forwardedBytes),
-                new ResponseMemory(2 * forwardedBytes, StreamTimer::nowMs));
+                new FetchMemoryLimiter(2 * forwardedBytes),
+                new ResponseMemoryLimiter(2 * forwardedBytes, StreamTimer::nowMs));
     }
 }

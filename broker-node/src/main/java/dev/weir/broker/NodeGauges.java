@@ -3,7 +3,7 @@ package dev.weir.broker;
 
 import dev.weir.broker.group.core.GroupMemoryBudget;
 import dev.weir.broker.lifecycle.GcMonitor;
-import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.logging.Logging;
@@ -13,7 +13,7 @@ import dev.weir.broker.metrics.NodeMetric;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.storage.DataDirectories;
-import dev.weir.replica.storage.LogScrubber;
+import dev.weir.replica.storage.DirectoryScrubber;
 
 import java.util.Collection;
 import java.util.List;
@@ -71,22 +71,28 @@ final class NodeGauges {
                 () -> sources.metadata.status().isActiveController() ? 1 : 0);
     }
 
-    private static void registerScrubs(NodeMetrics metrics, List<LogScrubber> scrubbers) {
-        metrics.count(NodeMetric.SCRUBBED, () -> sum(scrubbers, LogScrubber::scannedBytes));
+    private static void registerScrubs(NodeMetrics metrics, List<DirectoryScrubber> scrubbers) {
+        metrics.count(NodeMetric.SCRUBBED, () -> sum(scrubbers, DirectoryScrubber::scannedBytes));
         metrics.gauge(
                 NodeMetric.SCRUB_OLDEST,
                 () ->
-                        scrubbers.stream().mapToLong(LogScrubber::oldestScanAgeMs).max().orElse(0)
+                        scrubbers.stream()
+                                        .mapToLong(DirectoryScrubber::oldestScanAgeMs)
+                                        .max()
+                                        .orElse(0)
                                 / 1_000.0);
-        metrics.count(NodeMetric.CORRUPT_RANGES, () -> sum(scrubbers, LogScrubber::corruptRanges));
         metrics.count(
-                NodeMetric.REPAIRED_RANGES, () -> sum(scrubbers, LogScrubber::repairedRanges));
+                NodeMetric.CORRUPT_RANGES, () -> sum(scrubbers, DirectoryScrubber::corruptRanges));
+        metrics.count(
+                NodeMetric.REPAIRED_RANGES,
+                () -> sum(scrubbers, DirectoryScrubber::repairedRanges));
         metrics.gauge(
                 NodeMetric.CORRUPT_PARTITIONS,
-                () -> sum(scrubbers, LogScrubber::corruptPartitions));
+                () -> sum(scrubbers, DirectoryScrubber::corruptPartitions));
     }
 
-    private static long sum(List<LogScrubber> scrubbers, ToLongFunction<LogScrubber> value) {
+    private static long sum(
+            List<DirectoryScrubber> scrubbers, ToLongFunction<DirectoryScrubber> value) {
         return scrubbers.stream().mapToLong(value).sum();
     }
 
@@ -100,12 +106,13 @@ final class NodeGauges {
                                 + budgets.nodes().requests().usedBytes());
         metrics.gauge(
                 NodeMetric.FETCH_MEMORY_USED,
-                () -> budgets.sumOfFetchMemory(FetchMemory::usedBytes));
+                () -> budgets.sumOfFetchMemory(FetchMemoryLimiter::usedBytes));
         metrics.count(
-                NodeMetric.FETCH_MEMORY_WAITS, () -> budgets.sumOfFetchMemory(FetchMemory::waits));
+                NodeMetric.FETCH_MEMORY_WAITS,
+                () -> budgets.sumOfFetchMemory(FetchMemoryLimiter::waits));
         metrics.count(
                 NodeMetric.FETCH_MEMORY_REVOCATIONS,
-                () -> budgets.sumOfFetchMemory(FetchMemory::revocations));
+                () -> budgets.sumOfFetchMemory(FetchMemoryLimiter::revocations));
         var clients = budgets.clients().responses();
         var nodes = budgets.nodes().responses();
         metrics.gauge(

@@ -4,7 +4,7 @@ package dev.weir.broker;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.grpc.GrpcServer;
-import dev.weir.broker.grpc.RequestSizeLimiter;
+import dev.weir.broker.grpc.ParsedRequestLimiter;
 import dev.weir.broker.grpc.ResponseSizeLimiter;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.metadata.MetadataSource;
@@ -51,7 +51,7 @@ record NodeListeners(
             var guarded =
                     services.services().stream()
                             .map(service -> ServerInterceptors.intercept(service, responses))
-                            .map(service -> RequestSizeLimiter.wrap(service, budget))
+                            .map(service -> ParsedRequestLimiter.wrap(service, budget))
                             .toList();
             return start(ComponentConfigs.listener(config), guarded, services);
         } catch (IOException e) {

@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 
 /// The metadata access of a broker that is not a quorum voter. It connects through
 /// `cluster.bootstrap` and follows the quorum's metadata as an observer.
-final class ObserverMetadata implements NodeMetadata {
+final class ObserverMetadata implements NodeMetadataAccess {
 
     private final NodeChannels channels;
     private final ObserverMetadataSource source;
@@ -46,7 +46,7 @@ final class ObserverMetadata implements NodeMetadata {
     }
 
     private Optional<Endpoint> address(int nodeId) {
-        return NodeMetadata.address(source.image(), nodeId);
+        return NodeMetadataAccess.address(source.image(), nodeId);
     }
 
     @Override

@@ -5,7 +5,7 @@ import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.HostPort;
 import dev.weir.broker.config.LoopbackCheck;
 import dev.weir.broker.config.VoterConfig;
-import dev.weir.broker.lifecycle.ConnectionCheck;
+import dev.weir.broker.lifecycle.PeerConnectionDiagnostics;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.problem.core.NodeProblem;
 import dev.weir.broker.problem.core.Severity;
@@ -57,7 +57,7 @@ final class QuorumJoinStatus {
                 .filter(voter -> voter.nodeId() != config.nodeId())
                 .flatMap(
                         voter ->
-                                NodeMetadata.address(image, voter.nodeId())
+                                NodeMetadataAccess.address(image, voter.nodeId())
                                         .flatMap(
                                                 internal ->
                                                         loopbackVoter(
@@ -94,7 +94,7 @@ final class QuorumJoinStatus {
     /// Explains why a controller on another machine cannot be reached, if its address is the cause.
     private String describeLoopbackLeader(int leaderId) {
         var internal =
-                NodeMetadata.address(quorum.image(), leaderId)
+                NodeMetadataAccess.address(quorum.image(), leaderId)
                         .map(endpoint -> new HostPort(endpoint.host(), endpoint.port()))
                         .filter(HostPort::isLoopback);
         if (internal.isEmpty()
@@ -139,7 +139,7 @@ final class QuorumJoinStatus {
         var state =
                 voter.nodeId() == config.nodeId()
                         ? "this node"
-                        : ConnectionCheck.describe(address.host(), address.port());
+                        : PeerConnectionDiagnostics.describe(address.host(), address.port());
         return "%d@%s (%s)".formatted(voter.nodeId(), address, state);
     }
 

@@ -2,45 +2,45 @@
 package dev.weir.broker;
 
 import dev.weir.broker.admin.AdminServices;
-import dev.weir.broker.admin.DeletionAdminService;
 import dev.weir.broker.admin.EffectiveConfigs;
-import dev.weir.broker.admin.NodeStorage;
-import dev.weir.broker.admin.QuorumReplicationService;
+import dev.weir.broker.admin.NodeStorageAdmin;
+import dev.weir.broker.admin.QuorumProgressService;
+import dev.weir.broker.admin.RetentionChangeGuard;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.group.GroupAdminService;
 import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.group.GroupRouter;
-import dev.weir.broker.grpc.FetchContext;
+import dev.weir.broker.grpc.GrpcReadDependencies;
 import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.grpc.InProcessGrpcServer;
-import dev.weir.broker.grpc.ServerIdentity;
+import dev.weir.broker.grpc.ServerInfoProvider;
 import dev.weir.broker.grpc.UnaryCallExecutor;
+import dev.weir.broker.grpc.admin.AdminGrpcDependencies;
 import dev.weir.broker.grpc.admin.AdminGrpcHandler;
-import dev.weir.broker.grpc.admin.ExplainContext;
+import dev.weir.broker.grpc.admin.ExplainDependencies;
 import dev.weir.broker.grpc.admin.ExplainGrpcHandler;
-import dev.weir.broker.grpc.admin.MetadataContext;
 import dev.weir.broker.grpc.admin.MetadataGrpcHandler;
 import dev.weir.broker.grpc.admin.NodeStorageGrpcHandler;
 import dev.weir.broker.grpc.admin.QuorumStatusClient;
-import dev.weir.broker.grpc.admin.RemoteNodeStorage;
+import dev.weir.broker.grpc.admin.RemoteNodeStorageAdmin;
 import dev.weir.broker.grpc.admin.ReplicaSalvageGrpcHandler;
 import dev.weir.broker.grpc.admin.TopicDescriber;
 import dev.weir.broker.grpc.fetch.FetchGrpcHandler;
 import dev.weir.broker.grpc.group.ConsumeStreamFactory;
 import dev.weir.broker.grpc.group.GroupGrpcHandler;
 import dev.weir.broker.grpc.group.GrpcRemoteGroupClient;
+import dev.weir.broker.grpc.produce.GrpcProduceDependencies;
 import dev.weir.broker.grpc.produce.PartitionCountNotifier;
-import dev.weir.broker.grpc.produce.ProduceContext;
 import dev.weir.broker.grpc.produce.ProduceGrpcHandler;
 import dev.weir.broker.grpc.produce.ProduceRequestDispatcher;
-import dev.weir.broker.grpc.produce.RecordSetEncoder;
+import dev.weir.broker.grpc.produce.ProtoRecordBatchEncoder;
 import dev.weir.broker.grpc.status.ClusterStatusGrpcHandler;
 import dev.weir.broker.grpc.status.NodeStatusGrpcHandler;
 import dev.weir.broker.kafka.KafkaAdapter;
 import dev.weir.broker.kafka.KafkaListenerContext;
 import dev.weir.broker.limits.ApiLimits;
-import dev.weir.broker.limits.FetchMemory;
-import dev.weir.broker.limits.ListenerMemory;
+import dev.weir.broker.limits.FetchMemoryLimiter;
+import dev.weir.broker.limits.ListenerMemoryBudgets;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.limits.OpenStreamRegistry;
@@ -52,13 +52,13 @@ import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.NodeChannels;
 import dev.weir.broker.net.PeerChannels;
-import dev.weir.broker.problem.NodeProblems;
-import dev.weir.broker.produce.NodeLeaderLocator;
+import dev.weir.broker.problem.NodeProblemRegistry;
+import dev.weir.broker.produce.NodeForwardingEnvironment;
 import dev.weir.broker.produce.ProduceService;
 import dev.weir.broker.routing.ForwardingResources;
 import dev.weir.broker.routing.LeaderOffsetFetcher;
 import dev.weir.broker.routing.NodeInfoClient;
-import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.mailbox.NamedThreadFactory;
@@ -118,15 +118,15 @@ public final class ServiceWiring implements AutoCloseable {
     /// @param problems reported as findings of the cluster's health
     public record Dependencies(
             BrokerConfig config,
-            ServerIdentity identity,
+            ServerInfoProvider identity,
             MetadataSource metadata,
             PeerChannels peers,
             PartitionRegistry partitions,
-            NodeStorage storage,
+            NodeStorageAdmin storage,
             AppliedOffsetTracker assignedOffset,
             LongSupplier oldestFlushMs,
             LongSupplier oldestWorkMs,
-            NodeProblems problems,
+            NodeProblemRegistry problems,
             BooleanSupplier isGcOverloaded,
             ProducerIdAllocator producerIds,
             GroupCoordinator groups,
@@ -139,17 +139,20 @@ public final class ServiceWiring implements AutoCloseable {
     /// @param clients the budgets of the client listener
     /// @param nodes the budgets of the internal listener
     /// @param consume the heap limit for large batches that `Consume` streams have read ahead
-    public record Budgets(ListenerMemory clients, ListenerMemory nodes, FetchMemory consume) {
+    public record Budgets(
+            ListenerMemoryBudgets clients,
+            ListenerMemoryBudgets nodes,
+            FetchMemoryLimiter consume) {
 
         static Budgets of(MemoryLimits limits) {
             return new Budgets(limits.forClients(), limits.forNodes(), limits.forConsumeStreams());
         }
 
-        long sumOfFetchMemory(ToLongFunction<FetchMemory> value) {
+        long sumOfFetchMemory(ToLongFunction<FetchMemoryLimiter> value) {
             return Stream.of(clients.fetch(), nodes.fetch(), consume).mapToLong(value).sum();
         }
 
-        ListenerMemory of(GrpcServer.PeerType peers) {
+        ListenerMemoryBudgets of(GrpcServer.PeerType peers) {
             return peers == GrpcServer.PeerType.NODES ? nodes : clients;
         }
     }
@@ -170,7 +173,7 @@ public final class ServiceWiring implements AutoCloseable {
         watchers = pool("watch", 1, MAX_WATCH_QUEUE_SIZE);
         var access = new AccessControl(dependencies.authorizer());
         var router =
-                new PartitionRouter(
+                new RequestPartitionResolver(
                         dependencies.identity().nodeId(),
                         dependencies.metadata()::image,
                         dependencies.partitions(),
@@ -178,7 +181,7 @@ public final class ServiceWiring implements AutoCloseable {
         var configs = new EffectiveConfigs(dependencies.config());
         // The partition enforces a lower topic limit itself, after compression.
         var encoder =
-                new RecordSetEncoder(
+                new ProtoRecordBatchEncoder(
                         topic ->
                                 Math.max(
                                         limits.maxBatchBytes(),
@@ -193,13 +196,13 @@ public final class ServiceWiring implements AutoCloseable {
                         dependencies.peers(),
                         timers,
                         budgets.clients().fetch());
-        var leaders = new NodeLeaderLocator(forwarding);
+        var leaders = new NodeForwardingEnvironment(forwarding);
         var produceService = new ProduceService(router, leaders, dependencies.metrics());
         var forwardedProduceService = new ProduceService(router, leaders, forwardedMeters);
         var partitionCounts = new PartitionCountNotifier(dependencies.metadata()::image, watchers);
         partitionCountSubscription = dependencies.metadata().subscribe(partitionCounts);
         var produce =
-                new ProduceContext(
+                new GrpcProduceDependencies(
                         new ProduceRequestDispatcher(
                                 produceService, encoder, dependencies.metrics()),
                         partitionCounts,
@@ -210,7 +213,7 @@ public final class ServiceWiring implements AutoCloseable {
                         dependencies.metrics(),
                         streams);
         var fetch =
-                new FetchContext(
+                new GrpcReadDependencies(
                         router,
                         partitionCounts,
                         forwarding,
@@ -223,7 +226,7 @@ public final class ServiceWiring implements AutoCloseable {
                         streams);
         var topics = new TopicDescriber(dependencies.partitions(), access, configs);
         var metadata =
-                new MetadataContext(
+                new AdminGrpcDependencies(
                         dependencies.metadata(),
                         dependencies.partitions(),
                         dependencies.assignedOffset(),
@@ -243,7 +246,7 @@ public final class ServiceWiring implements AutoCloseable {
                         configs,
                         new LeaderOffsetFetcher(forwarding, dependencies.partitions()));
         var deletions =
-                new DeletionAdminService(
+                new RetentionChangeGuard(
                         dependencies.metadata(),
                         access,
                         configs,
@@ -251,7 +254,7 @@ public final class ServiceWiring implements AutoCloseable {
                         (nodeId, timeoutMs) ->
                                 nodeId == dependencies.identity().nodeId()
                                         ? dependencies.storage()
-                                        : new RemoteNodeStorage(
+                                        : new RemoteNodeStorageAdmin(
                                                 dependencies.peers(), nodeId, timeoutMs));
         var groupRoutes =
                 new GroupRouter(dependencies.groups(), dependencies.metadata(), forwarding, access);
@@ -259,7 +262,7 @@ public final class ServiceWiring implements AutoCloseable {
                 new GroupAdminService(
                         groupRoutes, router, new GrpcRemoteGroupClient(dependencies.peers()));
         var explain =
-                new ExplainContext(
+                new ExplainDependencies(
                         dependencies.identity().nodeId(),
                         metadata,
                         router,
@@ -268,7 +271,7 @@ public final class ServiceWiring implements AutoCloseable {
                         dependencies.oldestFlushMs(),
                         dependencies.identity()::clockWarning);
         var forwardedProduce =
-                new ProduceContext(
+                new GrpcProduceDependencies(
                         new ProduceRequestDispatcher(
                                 forwardedProduceService, encoder, forwardedMeters),
                         partitionCounts,
@@ -321,7 +324,7 @@ public final class ServiceWiring implements AutoCloseable {
                         budgets.consume(),
                         fetch);
         var quorum =
-                new QuorumReplicationService(
+                new QuorumProgressService(
                         dependencies.metadata(), access, new QuorumStatusClient(nodeClient));
         kafkaFactory =
                 new KafkaAdapterFactory(

@@ -5,7 +5,7 @@ import dev.weir.broker.config.ConfigException;
 import dev.weir.broker.config.HostPort;
 import dev.weir.broker.lifecycle.RegistrationException;
 import dev.weir.log.LogException;
-import dev.weir.log.checkpoint.RunningMarker;
+import dev.weir.log.checkpoint.ShutdownStateMarker;
 import dev.weir.log.disk.PermissionDiagnostics;
 import dev.weir.metadata.BindErrorMessages;
 import dev.weir.metadata.MetadataException;
@@ -66,7 +66,7 @@ final class StartupErrors {
     /// Fails if another user, typically root, has run a node on the directory. That user's new
     /// partitions would otherwise be found only after registration, and fail the whole directory.
     static void requireWritable(Path dataDir) {
-        for (var path : List.of(dataDir, dataDir.resolve(RunningMarker.FILE))) {
+        for (var path : List.of(dataDir, dataDir.resolve(ShutdownStateMarker.FILE))) {
             PermissionDiagnostics.explainIfForeign(path)
                     .ifPresent(
                             message -> {

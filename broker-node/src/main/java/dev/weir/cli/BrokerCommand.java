@@ -137,7 +137,7 @@ final class BrokerCommand implements Callable<Integer>, Subcommand.Group {
                         "nothing to change: specify --config or --remove-config");
             }
             var scope = new ConfigResource.Broker(nodeId);
-            new ConfirmedConfigChange<>(
+            new ConfigChangeConfirmer<>(
                             this,
                             confirmation,
                             mode -> client.admin().alterConfigs(scope, configs, removed, mode),
@@ -154,7 +154,7 @@ final class BrokerCommand implements Callable<Integer>, Subcommand.Group {
                                         .put("metadataOffset", response.getMetadataOffset())
                                         .put(
                                                 "deletionPlan",
-                                                ConfirmedConfigChange.json(
+                                                ConfigChangeConfirmer.json(
                                                         response.getDeletionPlan())));
             } else {
                 out().printf("altered node %d%n", nodeId);

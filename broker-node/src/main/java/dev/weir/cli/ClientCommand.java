@@ -85,7 +85,7 @@ abstract class ClientCommand implements Callable<Integer> {
         awaitListener(connection);
         try (var client = WeirClient.connect(connection);
                 var _ =
-                        WaitReporter.start(
+                        WaitReasonPrinter.start(
                                 () -> waitingFor().or(() -> client.lastFailure().map(this::cause)),
                                 err())) {
             run(client);
@@ -101,13 +101,13 @@ abstract class ClientCommand implements Callable<Integer> {
 
     /// Returns the command's own reason for waiting, which takes precedence over the client's last
     /// failure. Called from another thread.
-    Optional<WaitReporter.Cause> waitingFor() {
+    Optional<WaitReasonPrinter.Cause> waitingFor() {
         return Optional.empty();
     }
 
     /// Describes a failure that the client is retrying.
-    final WaitReporter.Cause cause(ClientException e) {
-        return new WaitReporter.Cause(
+    final WaitReasonPrinter.Cause cause(ClientException e) {
+        return new WaitReasonPrinter.Cause(
                 e.reason(),
                 e instanceof ClientException.Rejected rejected
                         ? describe(rejected)
@@ -135,7 +135,8 @@ abstract class ClientCommand implements Callable<Integer> {
                 onUnreachable(String.valueOf(unreachable.getMessage()));
                 throw unreachable;
             }
-            if (!isNoticePrinted && System.nanoTime() - startNs > WaitReporter.INITIAL_DELAY_NS) {
+            if (!isNoticePrinted
+                    && System.nanoTime() - startNs > WaitReasonPrinter.INITIAL_DELAY_NS) {
                 isNoticePrinted = true;
                 err().println("waiting: cannot connect to a node at " + bootstrap() + " yet");
                 err().flush();

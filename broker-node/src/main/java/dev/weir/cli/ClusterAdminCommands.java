@@ -62,7 +62,7 @@ final class ClusterAdminCommands {
         private volatile ClientException.@Nullable Rejected notReady;
 
         @Override
-        Optional<WaitReporter.Cause> waitingFor() {
+        Optional<WaitReasonPrinter.Cause> waitingFor() {
             return Optional.ofNullable(notReady).map(this::cause);
         }
 

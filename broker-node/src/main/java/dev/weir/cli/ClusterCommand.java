@@ -264,7 +264,7 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
                                         .put("offset", response.getMetadataOffset())
                                         .put("image", ProtoJsonConverter.of(response.getImage())));
             } else {
-                MetadataFormatter.image(response.getMetadataOffset(), response.getImage())
+                MetadataTextRenderer.image(response.getMetadataOffset(), response.getImage())
                         .forEach(out()::println);
             }
         }
@@ -294,10 +294,10 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
                                                 ProtoJsonConverter.of(update.getSnapshot())));
             } else if (update.hasDelta()) {
                 for (var change : update.getDelta().getChangesList()) {
-                    out().println("offset " + offset + ": " + MetadataFormatter.change(change));
+                    out().println("offset " + offset + ": " + MetadataTextRenderer.change(change));
                 }
             } else {
-                MetadataFormatter.image(offset, update.getSnapshot()).forEach(out()::println);
+                MetadataTextRenderer.image(offset, update.getSnapshot()).forEach(out()::println);
             }
         }
     }

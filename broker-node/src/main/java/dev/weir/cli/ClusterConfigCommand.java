@@ -51,7 +51,7 @@ final class ClusterConfigCommand extends ClientCommand {
         var json = JsonBuilder.object();
         if (!configs.isEmpty() || !removed.isEmpty()) {
             var response =
-                    new ConfirmedConfigChange<>(
+                    new ConfigChangeConfirmer<>(
                                     this,
                                     confirmation,
                                     mode ->
@@ -62,7 +62,7 @@ final class ClusterConfigCommand extends ClientCommand {
             if (response.isEmpty()) {
                 return;
             }
-            json.put("deletionPlan", ConfirmedConfigChange.json(response.get().getDeletionPlan()));
+            json.put("deletionPlan", ConfigChangeConfirmer.json(response.get().getDeletionPlan()));
         }
         var values = client.admin().describeConfigs(scope);
         if (isJsonOutput()) {

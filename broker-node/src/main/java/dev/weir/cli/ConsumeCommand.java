@@ -255,7 +255,7 @@ final class ConsumeCommand extends ClientCommand {
     }
 
     @Override
-    Optional<WaitReporter.Cause> waitingFor() {
+    Optional<WaitReasonPrinter.Cause> waitingFor() {
         var source = activeSource;
         return source == null ? Optional.empty() : source.waitingFor();
     }

@@ -30,7 +30,7 @@ interface ConsumeRecordSource extends AutoCloseable {
     void removeCompleted(Map<TopicPartition, Long> endOffsets);
 
     /// Returns the reason why no records may arrive for a long time, if there is one. Thread-safe.
-    default Optional<WaitReporter.Cause> waitingFor() {
+    default Optional<WaitReasonPrinter.Cause> waitingFor() {
         return Optional.empty();
     }
 

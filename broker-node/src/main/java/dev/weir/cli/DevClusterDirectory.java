@@ -126,7 +126,9 @@ final class DevClusterDirectory {
                     PosixFilePermissions.asFileAttribute(
                             PosixFilePermissions.fromString("rw-------")));
             Files.writeString(draft, configText(id, ports.get(id - 1), settings));
-            voters.add(NodeStorageFormatter.format(BrokerConfig.load(draft), clusterId).toString());
+            voters.add(
+                    NodeDirectoryInitializer.format(BrokerConfig.load(draft), clusterId)
+                            .toString());
         }
         for (var id = 1; id <= nodes; id++) {
             Files.writeString(

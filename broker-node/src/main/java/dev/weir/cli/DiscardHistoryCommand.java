@@ -90,14 +90,16 @@ final class DiscardHistoryCommand implements Callable<Integer> {
         var directories = new ArrayList<>(List.of(config.dataDir()));
         directories.addAll(config.extraDataDirs());
         directories.forEach(directory -> requireOwnedByNode(directory, clusterId, config.nodeId()));
-        long replicas = directories.stream().mapToLong(ReplicaDiscarder::count).sum();
-        var name = ReplicaDiscarder.PREFIX + TIME.format(ZonedDateTime.now(ZoneOffset.UTC));
+        long replicas = directories.stream().mapToLong(ReplicaQuarantiner::count).sum();
+        var name = ReplicaQuarantiner.PREFIX + TIME.format(ZonedDateTime.now(ZoneOffset.UTC));
         if (isExecuted) {
             MetadataQuorum.discardLog(
                     metadata,
                     config.nodeId(),
                     name,
-                    () -> ReplicaDiscarder.discard(directories, name, clusterId, config.nodeId()));
+                    () ->
+                            ReplicaQuarantiner.discard(
+                                    directories, name, clusterId, config.nodeId()));
         }
         print(config, directories, replicas, name);
         return 0;

@@ -84,7 +84,7 @@ final class FormatCommand implements Callable<Integer> {
         config.warnings().forEach(line -> spec.commandLine().getErr().println("warning: " + line));
         var clusterId = clusterId(config.find(BrokerConfigKey.CLUSTER_ID));
         boolean isMetadataNew = MetadataQuorum.identityOf(config.metadataDir()).isEmpty();
-        var voter = NodeStorageFormatter.format(config, clusterId);
+        var voter = NodeDirectoryInitializer.format(config, clusterId);
         if (isMetadataNew) {
             warnAboutRecords(config);
         }

@@ -181,11 +181,11 @@ final class GroupRecordSource implements ConsumeRecordSource {
     }
 
     @Override
-    public Optional<WaitReporter.Cause> waitingFor() {
+    public Optional<WaitReasonPrinter.Cause> waitingFor() {
         return hasPartitions
                 ? Optional.empty()
                 : Optional.of(
-                        new WaitReporter.Cause(
+                        new WaitReasonPrinter.Cause(
                                 "NO_PARTITIONS",
                                 "group %s has not assigned a partition to this member yet: 'weir group describe %s' shows the assignments"
                                         .formatted(group, group)));

@@ -99,10 +99,11 @@ final class MigrateCommand extends ClientCommand {
     private volatile boolean hasSourceResponded;
 
     @Override
-    Optional<WaitReporter.Cause> waitingFor() {
+    Optional<WaitReasonPrinter.Cause> waitingFor() {
         return hasSourceResponded
                 ? Optional.empty()
-                : Optional.of(new WaitReporter.Cause("KAFKA", from + " has not responded yet"));
+                : Optional.of(
+                        new WaitReasonPrinter.Cause("KAFKA", from + " has not responded yet"));
     }
 
     @Override

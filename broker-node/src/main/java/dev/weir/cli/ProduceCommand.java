@@ -345,7 +345,7 @@ final class ProduceCommand extends ClientCommand {
     }
 
     @Override
-    Optional<WaitReporter.Cause> waitingFor() {
+    Optional<WaitReasonPrinter.Cause> waitingFor() {
         var tracker = deliveries;
         if (tracker == null || !tracker.isStalled()) {
             return Optional.empty();
@@ -355,7 +355,7 @@ final class ProduceCommand extends ClientCommand {
                         .map(this::cause)
                         .orElseGet(
                                 () ->
-                                        new WaitReporter.Cause(
+                                        new WaitReasonPrinter.Cause(
                                                 "NO_ANSWER", describePending(tracker))));
     }
 

@@ -60,12 +60,12 @@ final class StartOffsetRecordSource implements ConsumeRecordSource {
     }
 
     @Override
-    public Optional<WaitReporter.Cause> waitingFor() {
+    public Optional<WaitReasonPrinter.Cause> waitingFor() {
         return endsBeforeStart.entrySet().stream()
                 .findFirst()
                 .map(
                         entry ->
-                                new WaitReporter.Cause(
+                                new WaitReasonPrinter.Cause(
                                         "OFFSET_TO_COME",
                                         "%s ends at offset %d, so offset %d has not been written yet"
                                                 .formatted(

@@ -269,7 +269,7 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
                         "nothing to change: specify --partitions, --config or --remove-config");
             }
             var change = new TopicChange(atLeastOne("--partitions", partitions), configs, removed);
-            new ConfirmedConfigChange<>(
+            new ConfigChangeConfirmer<>(
                             this,
                             confirmation,
                             mode -> client.admin().alterTopic(topic, change, mode),
@@ -285,7 +285,7 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
                                 json(altered.topic())
                                         .put(
                                                 "deletionPlan",
-                                                ConfirmedConfigChange.json(
+                                                ConfigChangeConfirmer.json(
                                                         altered.deletionPlan())));
             } else {
                 print(this, altered.topic(), "altered");

@@ -4,7 +4,7 @@ package dev.weir.broker;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.Partition;
 import dev.weir.replica.storage.PartitionRegistry;
-import dev.weir.replica.storage.ReplicaChange;
+import dev.weir.replica.storage.ReplicaAssignmentChange;
 
 import java.util.Collection;
 import java.util.List;
@@ -24,7 +24,7 @@ public record EmptyPartitionRegistry() implements PartitionRegistry {
     }
 
     @Override
-    public void apply(long metadataOffset, List<ReplicaChange> changes) {
+    public void apply(long metadataOffset, List<ReplicaAssignmentChange> changes) {
         throw new UnsupportedOperationException();
     }
 }

@@ -7,7 +7,7 @@ import dev.weir.log.disk.Disk;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.storage.DataDirectory;
 import dev.weir.replica.storage.DataDirectoryConfig;
-import dev.weir.replica.storage.DirectoryPorts;
+import dev.weir.replica.storage.DirectoryDependencies;
 
 import java.nio.file.Path;
 import java.util.UUID;
@@ -28,7 +28,7 @@ public final class TestDataDirectories {
 
     /// Opens a formatted data directory.
     public static DataDirectory open(
-            DataDirectoryConfig config, Disk disk, DirectoryPorts ports, UUID incarnation) {
+            DataDirectoryConfig config, Disk disk, DirectoryDependencies ports, UUID incarnation) {
         return DataDirectory.open(
                 config,
                 new DataDirectory.Environment(

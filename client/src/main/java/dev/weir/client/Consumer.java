@@ -169,7 +169,8 @@ public final class Consumer implements AutoCloseable {
                     "run() requires automatic commits; set autoCommitInterval");
         }
         var lanes =
-                new PartitionDispatcher(reader, handler, concurrency, config.rebalanceTimeout());
+                new RecordHandlerDispatcher(
+                        reader, handler, concurrency, config.rebalanceTimeout());
         progress = lanes;
         try (lanes) {
             while (lanes.resumeDrainedLanes()

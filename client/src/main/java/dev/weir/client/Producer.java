@@ -498,7 +498,7 @@ public final class Producer implements AutoCloseable {
             bufferPool.discard(batch.buffer());
             var topic = topic(name);
             var cause = GrpcErrorMapper.toException(displaced.cause());
-            new DisplacedBatchResender(
+            new RecreatedTopicResender(
                             batch, () -> flushBarrier.onBatchCompleted(batch.flushEpoch()))
                     .resend(
                             name,

@@ -3,12 +3,12 @@ package dev.weir.sim;
 
 import dev.weir.broker.group.classic.core.ClassicResponse;
 import dev.weir.broker.group.core.CommittedOffset;
+import dev.weir.broker.group.core.CoordinatorTimestamp;
+import dev.weir.broker.group.core.GroupCoordinatorSettings;
 import dev.weir.broker.group.core.GroupCoordinatorShard;
 import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupEvent;
-import dev.weir.broker.group.core.GroupRecord;
-import dev.weir.broker.group.core.GroupSettings;
-import dev.weir.broker.group.core.GroupTime;
+import dev.weir.broker.group.core.GroupStateRecord;
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
@@ -45,8 +45,8 @@ final class ClassicGroupSimulation {
     static final String GROUP = "g";
     static final int PARTITIONS = 5;
     private static final UUID TOPIC = new UUID(7, 7);
-    private static final GroupSettings SETTINGS =
-            new GroupSettings(2_000, 200, 100, 1_000_000_000L, 2_000, 100, 300);
+    private static final GroupCoordinatorSettings SETTINGS =
+            new GroupCoordinatorSettings(2_000, 200, 100, 1_000_000_000L, 2_000, 100, 300);
     private static final long HEAL_AT_MS = 15_000;
     private static final long END_MS = 27_000;
 
@@ -54,11 +54,11 @@ final class ClassicGroupSimulation {
     private final ClassicGroupCounters counters = new ClassicGroupCounters();
     private final ClusterImage image;
     private final List<SimClassicMember> members = new ArrayList<>();
-    private final List<GroupRecord> log = new ArrayList<>();
+    private final List<GroupStateRecord> log = new ArrayList<>();
     private final Map<TopicIdPartition, CommittedOffset> committed = new HashMap<>();
     private final Map<Long, Consumer<GroupEffect>> waiting = new HashMap<>();
     private GroupCoordinatorShard shard = new GroupCoordinatorShard(SETTINGS);
-    private List<GroupRecord> pending = List.of();
+    private List<GroupStateRecord> pending = List.of();
     private long calls;
     private int epoch;
     private int highestSyncedGeneration;
@@ -137,8 +137,8 @@ final class ClassicGroupSimulation {
         return counters;
     }
 
-    private GroupTime time() {
-        return new GroupTime(engine.nowMs(), 1_700_000_000_000L + engine.nowMs());
+    private CoordinatorTimestamp time() {
+        return new CoordinatorTimestamp(engine.nowMs(), 1_700_000_000_000L + engine.nowMs());
     }
 
     /// Sends a request to the coordinator. The request or its response may be lost.
@@ -199,14 +199,14 @@ final class ClassicGroupSimulation {
         }
     }
 
-    private void persist(List<GroupRecord> records) {
+    private void persist(List<GroupStateRecord> records) {
         for (var record : records) {
             log.add(record);
-            if (record instanceof GroupRecord.GenerationRemoved) {
+            if (record instanceof GroupStateRecord.GenerationRemoved) {
                 // All members have left and the group is deleted, so generations start again.
                 highestSyncedGeneration = 0;
             }
-            if (record instanceof GroupRecord.OffsetSaved(_, var partition, var offset)) {
+            if (record instanceof GroupStateRecord.OffsetSaved(_, var partition, var offset)) {
                 var before = committed.put(partition, offset);
                 boolean wentBackwards =
                         before != null

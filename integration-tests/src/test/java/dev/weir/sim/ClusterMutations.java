@@ -53,7 +53,7 @@ final class ClusterMutations {
                     inReplica(
                             "treats a diverged log as matching the leader's",
                             "A2 B1 B2 Q",
-                            "LogComparison",
+                            "LogDivergenceResult",
                             "return end.leaderEpoch() == lastEpoch && fetchOffset <="
                                     + " end.endOffset()",
                             "return fetchOffset <= logEnd"),
@@ -165,7 +165,7 @@ final class ClusterMutations {
                     new Mutation(
                             "repairs a corrupt range with its own corrupt bytes",
                             "M",
-                            "log-engine/src/main/java/dev/weir/log/recovery/LogScrub.java",
+                            "log-engine/src/main/java/dev/weir/log/recovery/PartitionLogScrubber.java",
                             "? copy(part).filter(",
                             "? copy(part).map(it -> buffer.duplicate()).filter("),
                     new Mutation(
@@ -242,13 +242,13 @@ final class ClusterMutations {
                     new Mutation(
                             "deletes segments before the log start offset is checkpointed",
                             "I BROKEN",
-                            "log-engine/src/main/java/dev/weir/log/LogCleaner.java",
+                            "log-engine/src/main/java/dev/weir/log/LogCleanupPlanner.java",
                             "&& first.endOffset() <= start.checkpointedOffset()",
                             "&& first.endOffset() <= start.offset()"),
                     new Mutation(
                             "trusts the offsets and epochs of a corrupt range",
                             "M B2 D",
-                            "log-engine/src/main/java/dev/weir/log/segment/SegmentRange.java",
+                            "log-engine/src/main/java/dev/weir/log/segment/ChecksummedBatchRange.java",
                             "return chain == to.chain();",
                             "return chain != 0 || to.chain() == 0;"),
                     new Mutation(

@@ -39,13 +39,13 @@ final class ForwardingMutations {
                     inForwarding(
                             "a batch goes to the local replica while others are being forwarded",
                             "N U",
-                            "BatchRoute",
+                            "LocalOrForwardRouter",
                             "forwardedCount > 0 || (localCount",
                             "(localCount"),
                     inForwarding(
                             "a forwarded batch overtakes batches at the local replica",
                             "N U",
-                            "BatchRoute",
+                            "LocalOrForwardRouter",
                             "return localCount > 0;",
                             "return localCount > 99_999;"),
                     inForwarding(
@@ -97,7 +97,7 @@ final class ForwardingMutations {
                             "a batch goes to the local replica while batches of another epoch are"
                                     + " pending there",
                             "N U",
-                            "BatchRoute",
+                            "LocalOrForwardRouter",
                             " || (localCount > 0 && localEpoch != epoch)",
                             ""));
 

@@ -3,7 +3,7 @@ package dev.weir.sim;
 
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.produce.ProduceService;
-import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.metadata.image.ClusterImage;
@@ -72,7 +72,7 @@ final class ForwardingSimulation {
         }
         onImageChanged();
         var access = new AccessControl(Authorizer.ALLOW_ALL);
-        var router = new PartitionRouter(GATEWAY, () -> image, net, access);
+        var router = new RequestPartitionResolver(GATEWAY, () -> image, net, access);
         produceService = new ProduceService(router, net, new Meters());
         for (int i = 0; i < 3; i++) {
             producers.add(new SimForwardingProducer(this, i > 0));

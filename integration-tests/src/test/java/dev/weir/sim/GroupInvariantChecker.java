@@ -2,8 +2,8 @@
 package dev.weir.sim;
 
 import dev.weir.broker.group.core.CommittedOffset;
-import dev.weir.broker.group.core.GroupRecord;
 import dev.weir.broker.group.core.GroupSnapshot;
+import dev.weir.broker.group.core.GroupStateRecord;
 import dev.weir.broker.group.core.MemberState;
 import dev.weir.common.TopicIdPartition;
 
@@ -92,10 +92,10 @@ final class GroupInvariantChecker {
     ///
     /// @param isLast whether the record ends a batch; a new leader has only whole batches, so the
     ///   state must be consistent at this point
-    void onCommitted(GroupRecord record, boolean isLast) {
+    void onCommitted(GroupStateRecord record, boolean isLast) {
         var committedGroup = committedGroup(record.group());
         switch (record) {
-            case GroupRecord.MemberSaved(_, var member) -> {
+            case GroupStateRecord.MemberSaved(_, var member) -> {
                 // A heartbeat member chooses its id and may repeat its first heartbeat.
                 if (removed.contains(member.memberId()) && !member.client().usesHeartbeats()) {
                     throw new InvariantViolation(
@@ -103,26 +103,27 @@ final class GroupInvariantChecker {
                 }
                 committedGroup.members.put(member.memberId(), member);
             }
-            case GroupRecord.MemberRemoved(_, var memberId) -> {
+            case GroupStateRecord.MemberRemoved(_, var memberId) -> {
                 committedGroup.members.remove(memberId);
                 removed.add(memberId);
             }
-            case GroupRecord.OffsetSaved(var group, var partition, var offset) -> {
+            case GroupStateRecord.OffsetSaved(var group, var partition, var offset) -> {
                 onCommitted(new Key(group, partition), committedGroup, offset);
                 committedGroup.offsets.put(partition, offset);
             }
-            case GroupRecord.OffsetRemoved(var group, var partition) -> {
+            case GroupStateRecord.OffsetRemoved(var group, var partition) -> {
                 onOffsetRemoved(new Key(group, partition), committedGroup);
                 committedGroup.offsets.remove(partition);
             }
-            case GroupRecord.InitialCountSaved _,
-                    GroupRecord.InitialCountRemoved _,
-                    GroupRecord.ClassicMemberSaved _,
-                    GroupRecord.ClassicMemberRemoved _,
-                    GroupRecord.GenerationSaved _,
-                    GroupRecord.GenerationRemoved _ -> {}
-            case GroupRecord.GroupEmptied(_, long sinceMs) -> committedGroup.emptySinceMs = sinceMs;
-            case GroupRecord.GroupRemoved _ -> committedGroup.emptySinceMs = 0;
+            case GroupStateRecord.InitialCountSaved _,
+                    GroupStateRecord.InitialCountRemoved _,
+                    GroupStateRecord.ClassicMemberSaved _,
+                    GroupStateRecord.ClassicMemberRemoved _,
+                    GroupStateRecord.GenerationSaved _,
+                    GroupStateRecord.GenerationRemoved _ -> {}
+            case GroupStateRecord.GroupEmptied(_, long sinceMs) ->
+                    committedGroup.emptySinceMs = sinceMs;
+            case GroupStateRecord.GroupRemoved _ -> committedGroup.emptySinceMs = 0;
         }
         if (isLast) {
             groups.forEach(this::checkSingleOwner);

@@ -51,16 +51,18 @@ final class GroupMutations {
                             "a member's removal is not written to the log",
                             "O M",
                             "ConsumerGroup",
-                            "result.write(new GroupRecord.MemberRemoved(name, memberId),"
+                            "result.write(new GroupStateRecord.MemberRemoved(name, memberId),"
                                     + " contents);",
-                            "contents.apply(new GroupRecord.MemberRemoved(name, memberId));"),
+                            "contents.apply(new GroupStateRecord.MemberRemoved(name, memberId));"),
                     inGroup(
                             "a released partition is not reassigned until the next change",
                             "L",
                             "ConsumerGroup",
-                            "result.write(new GroupRecord.MemberSaved(name, updated), contents);\n"
+                            "result.write(new GroupStateRecord.MemberSaved(name, updated),"
+                                    + " contents);\n"
                                     + "            reconciliation.markPending();",
-                            "result.write(new GroupRecord.MemberSaved(name, updated), contents);"),
+                            "result.write(new GroupStateRecord.MemberSaved(name, updated),"
+                                    + " contents);"),
                     inGroup(
                             "a partition is assigned and revoked between two heartbeats",
                             "L",
@@ -103,7 +105,7 @@ final class GroupMutations {
                             "a deposed coordinator sends members their old assignments",
                             "O K",
                             "ConsumerGroup",
-                            "result.write(new GroupRecord.MemberSaved(name, known.get()),"
+                            "result.write(new GroupStateRecord.MemberSaved(name, known.get()),"
                                     + " contents);",
                             ""),
                     inGroup(

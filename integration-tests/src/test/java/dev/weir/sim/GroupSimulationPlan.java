@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.group.core.GroupSettings;
+import dev.weir.broker.group.core.GroupCoordinatorSettings;
 
 /// The parameters of one [GroupSimulation] run, drawn from its seed. A weight is a fault's
 /// frequency relative to the other faults; 0 disables it.
@@ -39,7 +39,7 @@ record GroupSimulationPlan(
         int consumers,
         int stubs,
         int heartbeatMembers,
-        GroupSettings settings,
+        GroupCoordinatorSettings settings,
         int rebalanceMs,
         int commitMs,
         int appendMs,
@@ -78,7 +78,7 @@ record GroupSimulationPlan(
                 consumers,
                 stubs,
                 heartbeatMembers,
-                new GroupSettings(
+                new GroupCoordinatorSettings(
                         engine.pick(1_500, 3_000),
                         engine.pick(200, 500),
                         consumers + stubs + heartbeatMembers + engine.pick(0, 100),

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import dev.weir.broker.group.core.GroupCoordinatorSettings;
 import dev.weir.broker.group.core.GroupEvent;
-import dev.weir.broker.group.core.GroupRecord;
-import dev.weir.broker.group.core.GroupSettings;
 import dev.weir.broker.group.core.GroupSnapshot;
+import dev.weir.broker.group.core.GroupStateRecord;
 import dev.weir.broker.group.core.MemberState;
 
 import java.util.HashMap;
@@ -32,11 +32,11 @@ final class MemberRemovalChecker {
         }
     }
 
-    private final GroupSettings settings;
+    private final GroupCoordinatorSettings settings;
     private final Map<String, TrackedMember> members = new HashMap<>();
     private final Map<Long, TrackedMember> byStream = new HashMap<>();
 
-    MemberRemovalChecker(GroupSettings settings) {
+    MemberRemovalChecker(GroupCoordinatorSettings settings) {
         this.settings = settings;
     }
 
@@ -125,9 +125,9 @@ final class MemberRemovalChecker {
 
     /// Processes the coordinator's records once they are committed, which is the earliest time at
     /// which members can be notified.
-    void onCommitted(List<GroupRecord> records, long nowMs) {
+    void onCommitted(List<GroupStateRecord> records, long nowMs) {
         for (var record : records) {
-            if (record instanceof GroupRecord.MemberSaved(_, var state)) {
+            if (record instanceof GroupStateRecord.MemberSaved(_, var state)) {
                 var tracked = members.get(state.memberId());
                 if (tracked != null) {
                     if (!isRevoking(state)) {

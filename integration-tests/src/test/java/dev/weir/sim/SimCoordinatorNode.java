@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.group.GroupListener;
+import dev.weir.broker.group.CoordinatorResponseListener;
 import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.metadata.image.ClusterImage;
 
@@ -135,7 +135,7 @@ final class SimCoordinatorNode implements SimulationEngine.Process {
 
     /// Passes an event to the coordinator, or tells the listener that this node is not the
     /// coordinator.
-    void submit(String group, long number, GroupEvent event, GroupListener listener) {
+    void submit(String group, long number, GroupEvent event, CoordinatorResponseListener listener) {
         if (shardRuntime != null && shardRuntime.isCoordinating()) {
             shardRuntime.submit(group, number, event, listener);
             tickLater();

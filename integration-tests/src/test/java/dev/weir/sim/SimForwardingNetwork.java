@@ -2,7 +2,7 @@
 package dev.weir.sim;
 
 import dev.weir.broker.error.PartitionErrors;
-import dev.weir.broker.produce.LeaderLocator;
+import dev.weir.broker.produce.ForwardingEnvironment;
 import dev.weir.broker.routing.UpstreamProduceStream;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.RequestContext;
@@ -19,9 +19,9 @@ import dev.weir.replica.ProduceParams;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.core.ProduceOutcome;
-import dev.weir.replica.core.ReplicaReport;
+import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.storage.PartitionRegistry;
-import dev.weir.replica.storage.ReplicaChange;
+import dev.weir.replica.storage.ReplicaAssignmentChange;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -33,7 +33,7 @@ import java.util.concurrent.CompletableFuture;
 
 /// Models the environment of the forwarding node in [ForwardingSimulation]: its local replicas, and
 /// its streams to other nodes. Streams preserve order but can stall and break.
-final class SimForwardingNetwork implements LeaderLocator, PartitionRegistry {
+final class SimForwardingNetwork implements ForwardingEnvironment, PartitionRegistry {
 
     /// The maximum number of in-flight requests per stream.
     private static final int WINDOW = 6;
@@ -237,7 +237,7 @@ final class SimForwardingNetwork implements LeaderLocator, PartitionRegistry {
     }
 
     @Override
-    public void apply(long metadataOffset, List<ReplicaChange> changes) {
+    public void apply(long metadataOffset, List<ReplicaAssignmentChange> changes) {
         throw new UnsupportedOperationException();
     }
 
@@ -279,7 +279,7 @@ final class SimForwardingNetwork implements LeaderLocator, PartitionRegistry {
         }
 
         @Override
-        public CompletableFuture<ReplicaReport> report() {
+        public CompletableFuture<ReplicaDiagnostics> report() {
             throw new UnsupportedOperationException();
         }
 

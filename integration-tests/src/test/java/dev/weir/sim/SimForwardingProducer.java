@@ -3,7 +3,7 @@ package dev.weir.sim;
 
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.produce.BatchListener;
+import dev.weir.broker.produce.ProduceBatchListener;
 import dev.weir.broker.produce.ProduceSession;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
@@ -132,7 +132,7 @@ final class SimForwardingProducer {
     }
 
     /// One sent batch and the callbacks received for it.
-    private final class Batch implements BatchListener {
+    private final class Batch implements ProduceBatchListener {
 
         final long number;
         final int partition;

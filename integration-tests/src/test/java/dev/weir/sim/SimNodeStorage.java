@@ -11,7 +11,7 @@ import dev.weir.log.RetentionPolicy;
 import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.checkpoint.OffsetCheckpoint;
-import dev.weir.log.checkpoint.RunningMarker;
+import dev.weir.log.checkpoint.ShutdownStateMarker;
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.recovery.RecoveryMode;
 import dev.weir.log.sim.SimulatedDisk;
@@ -20,7 +20,7 @@ import dev.weir.replica.Clocks;
 import dev.weir.replica.CompactionScheduler;
 import dev.weir.replica.FlushScheduler;
 import dev.weir.replica.Partition;
-import dev.weir.replica.PartitionPorts;
+import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.ReplicaControllerChannel;
 import dev.weir.replica.core.ReplicaIdentity;
 import dev.weir.replica.core.ReplicaLimits;
@@ -30,7 +30,7 @@ import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.PartitionContext;
 import dev.weir.replica.shell.PartitionExecutors;
 import dev.weir.replica.storage.PartitionRegistry;
-import dev.weir.replica.storage.ReplicaChange;
+import dev.weir.replica.storage.ReplicaAssignmentChange;
 
 import org.jspecify.annotations.Nullable;
 
@@ -62,15 +62,16 @@ final class SimNodeStorage implements PartitionRegistry {
     private final ClusterSimulation simulation;
     private final SimNode node;
     private final LogDirectory directory;
-    private final RunningMarker marker;
-    private final RunningMarker.PreviousShutdown previousShutdown;
+    private final ShutdownStateMarker marker;
+    private final ShutdownStateMarker.PreviousShutdown previousShutdown;
     private final List<UUID> recentIncarnations;
     private final OffsetCheckpoint highWatermarkFile;
     private final Map<TopicIdPartition, Long> highWatermarks;
     private final PartitionContext services;
     private final int segmentBytes;
     private final RetentionPolicy retention;
-    private final Map<TopicIdPartition, ReplicaChange.Assigned> assigned = new TreeMap<>();
+    private final Map<TopicIdPartition, ReplicaAssignmentChange.Assigned> assigned =
+            new TreeMap<>();
     private final Map<TopicIdPartition, LocalPartition> open = new TreeMap<>();
     private final Runnable onFailed;
     private boolean isUnproven;
@@ -100,7 +101,7 @@ final class SimNodeStorage implements PartitionRegistry {
         directory = LogDirectory.open(disk, PATH, DIRECTORY, Runnable::run, nonces::nextLong);
         isUnproven = directory.isUnverified();
         marker =
-                new RunningMarker(
+                new ShutdownStateMarker(
                         directory.disk(),
                         PATH,
                         directory.directoryId(),
@@ -127,7 +128,7 @@ final class SimNodeStorage implements PartitionRegistry {
                                 delayedExecutor("retry", 500)),
                         new FlushScheduler(
                                 delayedExecutor("flush", simulation.plan().flushMs()), 2),
-                        new PartitionPorts(links, requests),
+                        new PartitionDependencies(links, requests),
                         this::onLogFailure,
                         () -> {},
                         clocks,
@@ -215,7 +216,7 @@ final class SimNodeStorage implements PartitionRegistry {
 
     /// Returns whether the page cache of the last registered incarnation is intact.
     boolean isSameBoot() {
-        return previousShutdown != RunningMarker.PreviousShutdown.MACHINE_CRASH;
+        return previousShutdown != ShutdownStateMarker.PreviousShutdown.MACHINE_CRASH;
     }
 
     /// Returns the incarnations that may have been the last to register with this directory.
@@ -235,7 +236,7 @@ final class SimNodeStorage implements PartitionRegistry {
         isUnproven = true;
     }
 
-    RunningMarker.PreviousShutdown previousShutdown() {
+    ShutdownStateMarker.PreviousShutdown previousShutdown() {
         return previousShutdown;
     }
 
@@ -268,11 +269,11 @@ final class SimNodeStorage implements PartitionRegistry {
     }
 
     @Override
-    public void apply(long metadataOffset, List<ReplicaChange> changes) {
-        var opening = new ArrayList<ReplicaChange.Assigned>();
+    public void apply(long metadataOffset, List<ReplicaAssignmentChange> changes) {
+        var opening = new ArrayList<ReplicaAssignmentChange.Assigned>();
         for (var change : changes) {
             switch (change) {
-                case ReplicaChange.Assigned next -> {
+                case ReplicaAssignmentChange.Assigned next -> {
                     var last = assigned.put(next.id(), next);
                     if (last == null) {
                         openPartition(next);
@@ -286,7 +287,7 @@ final class SimNodeStorage implements PartitionRegistry {
                         apply(next);
                     }
                 }
-                case ReplicaChange.Removed removed ->
+                case ReplicaAssignmentChange.Removed removed ->
                         throw new IllegalStateException("unexpected replica removal: " + removed);
             }
         }
@@ -297,7 +298,7 @@ final class SimNodeStorage implements PartitionRegistry {
         opening.forEach(this::apply);
     }
 
-    private void openPartition(ReplicaChange.Assigned next) {
+    private void openPartition(ReplicaAssignmentChange.Assigned next) {
         var mode =
                 isUnproven && !isFollowing
                         ? PostFailureRecovery.mode(next.assignment(), node.id())
@@ -323,7 +324,8 @@ final class SimNodeStorage implements PartitionRegistry {
         open.put(next.id(), partition);
     }
 
-    private PartitionLog openOrQuarantine(ReplicaChange.Assigned next, RecoveryMode mode) {
+    private PartitionLog openOrQuarantine(
+            ReplicaAssignmentChange.Assigned next, RecoveryMode mode) {
         try {
             return PartitionLog.open(directory, next.id(), logConfig(next), mode, node.wallMs());
         } catch (LogException e) {
@@ -361,14 +363,14 @@ final class SimNodeStorage implements PartitionRegistry {
         return faults;
     }
 
-    private void apply(ReplicaChange.Assigned next) {
+    private void apply(ReplicaAssignmentChange.Assigned next) {
         local(next.id())
                 .ifPresent(it -> it.applyImage(next.assignment(), next.config(), logConfig(next)));
     }
 
     /// Returns a log configuration with very small segments, so that a few batches fill many of
     /// them.
-    private LogConfig logConfig(ReplicaChange.Assigned replica) {
+    private LogConfig logConfig(ReplicaAssignmentChange.Assigned replica) {
         return new LogConfig(
                 segmentBytes,
                 3_600_000,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.group.core.GroupRecord;
+import dev.weir.broker.group.core.GroupStateRecord;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -19,7 +19,7 @@ final class SimOffsetsLog {
     ///   wrote the record
     /// @param isLast whether the record ends its batch; a leader has either all of a batch or none
     ///   of it
-    record Entry(GroupRecord record, long metadataOffset, boolean isLast) {}
+    record Entry(GroupStateRecord record, long metadataOffset, boolean isLast) {}
 
     private final GroupSimulation simulation;
     private final SimulationEngine engine;
@@ -126,7 +126,7 @@ final class SimOffsetsLog {
     /// Compacts the committed prefix to the last record of each key. A tombstone is removed by its
     /// second compaction.
     void compact() {
-        Map<GroupRecord.Key, Integer> last = new HashMap<>();
+        Map<GroupStateRecord.Key, Integer> last = new HashMap<>();
         for (int i = 0; i < committed; i++) {
             last.put(entries.get(i).record().key(), i);
         }
@@ -146,21 +146,21 @@ final class SimOffsetsLog {
         entries.addAll(kept);
     }
 
-    private static boolean isTombstone(GroupRecord record) {
+    private static boolean isTombstone(GroupStateRecord record) {
         return switch (record) {
-            case GroupRecord.MemberRemoved _,
-                    GroupRecord.OffsetRemoved _,
-                    GroupRecord.InitialCountRemoved _,
-                    GroupRecord.ClassicMemberRemoved _,
-                    GroupRecord.GenerationRemoved _,
-                    GroupRecord.GroupRemoved _ ->
+            case GroupStateRecord.MemberRemoved _,
+                    GroupStateRecord.OffsetRemoved _,
+                    GroupStateRecord.InitialCountRemoved _,
+                    GroupStateRecord.ClassicMemberRemoved _,
+                    GroupStateRecord.GenerationRemoved _,
+                    GroupStateRecord.GroupRemoved _ ->
                     true;
-            case GroupRecord.MemberSaved _,
-                    GroupRecord.OffsetSaved _,
-                    GroupRecord.InitialCountSaved _,
-                    GroupRecord.ClassicMemberSaved _,
-                    GroupRecord.GenerationSaved _,
-                    GroupRecord.GroupEmptied _ ->
+            case GroupStateRecord.MemberSaved _,
+                    GroupStateRecord.OffsetSaved _,
+                    GroupStateRecord.InitialCountSaved _,
+                    GroupStateRecord.ClassicMemberSaved _,
+                    GroupStateRecord.GenerationSaved _,
+                    GroupStateRecord.GroupEmptied _ ->
                     false;
         };
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.metadata.quorum.peer.core.LogPosition;
-import dev.weir.metadata.quorum.peer.core.PersistedVoterState;
+import dev.weir.metadata.quorum.peer.core.RaftLogPosition;
+import dev.weir.metadata.quorum.peer.core.VoterIntegrityState;
 
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +21,7 @@ final class SimRaftStorage {
     long term;
     @Nullable String votedFor;
     int commitIndex = -1;
-    PersistedVoterState state = PersistedVoterState.EMPTY;
+    VoterIntegrityState state = VoterIntegrityState.EMPTY;
 
     SimRaftStorage copy() {
         var copy = new SimRaftStorage();
@@ -33,10 +33,10 @@ final class SimRaftStorage {
         return copy;
     }
 
-    LogPosition last() {
+    RaftLogPosition last() {
         return log.isEmpty()
-                ? LogPosition.NONE
-                : new LogPosition(log.getLast().term(), log.size() - 1);
+                ? RaftLogPosition.NONE
+                : new RaftLogPosition(log.getLast().term(), log.size() - 1);
     }
 
     /// Returns whether the two logs have different committed entries at some index.

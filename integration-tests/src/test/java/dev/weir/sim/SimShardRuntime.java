@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.group.GroupListener;
+import dev.weir.broker.group.CoordinatorResponseListener;
+import dev.weir.broker.group.core.CoordinatorTimestamp;
 import dev.weir.broker.group.core.GroupCoordinatorShard;
 import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupEvent;
-import dev.weir.broker.group.core.GroupRecord;
-import dev.weir.broker.group.core.GroupTime;
+import dev.weir.broker.group.core.GroupStateRecord;
 import dev.weir.metadata.image.ClusterImage;
 
 import java.util.ArrayDeque;
@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.Queue;
 
 /// Runs the real [GroupCoordinatorShard] for one leader epoch, standing in for `ShardRuntime` and
-/// `GroupLog`.
+/// `OffsetsPartitionLog`.
 final class SimShardRuntime {
 
     private enum Stage {
@@ -33,7 +33,7 @@ final class SimShardRuntime {
     private final int epoch;
     private final GroupCoordinatorShard groups;
     private final MemberRemovalChecker removalChecker;
-    private final Map<Long, GroupListener> listeners = new HashMap<>();
+    private final Map<Long, CoordinatorResponseListener> listeners = new HashMap<>();
     private Stage stage = Stage.READING;
     private long metadataOffset;
 
@@ -92,7 +92,7 @@ final class SimShardRuntime {
     }
 
     /// Passes an event to the shard and registers the listener for its responses.
-    void submit(String group, long number, GroupEvent event, GroupListener listener) {
+    void submit(String group, long number, GroupEvent event, CoordinatorResponseListener listener) {
         if (event instanceof GroupEvent.Disconnected) {
             listeners.remove(number);
         } else {
@@ -123,11 +123,11 @@ final class SimShardRuntime {
         stage = Stage.ENDED;
         var orphans = List.copyOf(listeners.values());
         listeners.clear();
-        orphans.forEach(GroupListener::onNotCoordinator);
+        orphans.forEach(CoordinatorResponseListener::onNotCoordinator);
     }
 
-    private GroupTime time() {
-        return new GroupTime(engine.nowMs(), simulation.wallMs());
+    private CoordinatorTimestamp time() {
+        return new CoordinatorTimestamp(engine.nowMs(), simulation.wallMs());
     }
 
     private void applyOutput(GroupCoordinatorShard.Output output) {
@@ -146,7 +146,7 @@ final class SimShardRuntime {
         }
     }
 
-    private Queue<List<SimOffsetsLog.Entry>> batches(List<GroupRecord> records) {
+    private Queue<List<SimOffsetsLog.Entry>> batches(List<GroupStateRecord> records) {
         var batches = new ArrayDeque<List<SimOffsetsLog.Entry>>();
         int maxRecords = simulation.plan().batchRecords();
         for (int from = 0; from < records.size(); from += maxRecords) {
@@ -160,7 +160,7 @@ final class SimShardRuntime {
         return batches;
     }
 
-    private void append(List<GroupRecord> records, Queue<List<SimOffsetsLog.Entry>> batches) {
+    private void append(List<GroupStateRecord> records, Queue<List<SimOffsetsLog.Entry>> batches) {
         if (stage != Stage.COORDINATING) {
             return;
         }

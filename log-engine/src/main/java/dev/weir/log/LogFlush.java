@@ -3,7 +3,7 @@ package dev.weir.log;
 
 import dev.weir.log.disk.Disk;
 import dev.weir.log.epoch.LeaderEpochHistory;
-import dev.weir.log.recovery.LogStateWriter;
+import dev.weir.log.recovery.LogMetadataFileWriter;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.SegmentFlush;
 
@@ -20,7 +20,7 @@ final class LogFlush implements FlushTicket {
 
     private final Scope scope;
     private final PartitionFiles files;
-    private final LogStateWriter stateFiles;
+    private final LogMetadataFileWriter stateFiles;
     private final boolean isCoveredByVolume;
     private boolean completed;
     private @Nullable LogException error;
@@ -32,7 +32,7 @@ final class LogFlush implements FlushTicket {
     LogFlush(
             Scope scope,
             PartitionFiles files,
-            LogStateWriter stateFiles,
+            LogMetadataFileWriter stateFiles,
             boolean isCoveredByVolume) {
         this.scope = scope;
         this.isCoveredByVolume = isCoveredByVolume;
@@ -54,7 +54,7 @@ final class LogFlush implements FlushTicket {
             List<SegmentFlush> parts,
             boolean directoryNew,
             LeaderEpochHistory epochs,
-            List<LogStateWriter.ProducerSnapshot> snapshots) {}
+            List<LogMetadataFileWriter.ProducerSnapshot> snapshots) {}
 
     @Override
     public long endOffset() {

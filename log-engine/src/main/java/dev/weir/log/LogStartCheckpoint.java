@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
-import dev.weir.log.recovery.LogStateWriter;
+import dev.weir.log.recovery.LogMetadataFileWriter;
 
 import org.jspecify.annotations.Nullable;
 
@@ -13,15 +13,17 @@ import org.jspecify.annotations.Nullable;
 /// I/O errors instead of throwing them. The log's writer calls the other methods afterwards.
 public final class LogStartCheckpoint implements Runnable {
 
-    private final LogStateWriter files;
+    private final LogMetadataFileWriter files;
     private final long generation;
-    private final LogStateWriter.ProducerSnapshot start;
+    private final LogMetadataFileWriter.ProducerSnapshot start;
     private volatile boolean isWritten;
     private volatile @Nullable LogException failure;
 
     /// @param start the producer snapshot at the new start offset
     LogStartCheckpoint(
-            LogStateWriter files, long generation, LogStateWriter.ProducerSnapshot start) {
+            LogMetadataFileWriter files,
+            long generation,
+            LogMetadataFileWriter.ProducerSnapshot start) {
         this.files = files;
         this.generation = generation;
         this.start = start;

@@ -2,7 +2,7 @@
 package dev.weir.log;
 
 import dev.weir.log.producer.ProducerStates;
-import dev.weir.log.recovery.LogStateWriter;
+import dev.weir.log.recovery.LogMetadataFileWriter;
 
 import java.util.Optional;
 
@@ -19,7 +19,7 @@ import java.util.Optional;
 /// runs on another thread.
 final class LogStartState {
 
-    private final LogLifecycle lifecycle;
+    private final LogWritabilityState lifecycle;
     private volatile long offset;
     private long checkpointedOffset;
 
@@ -29,7 +29,7 @@ final class LogStartState {
 
     /// @param offset the start offset that recovery found
     /// @param producers the producer state at that offset
-    LogStartState(LogLifecycle lifecycle, long offset, ProducerStates producers) {
+    LogStartState(LogWritabilityState lifecycle, long offset, ProducerStates producers) {
         this.lifecycle = lifecycle;
         this.offset = offset;
         this.checkpointedOffset = offset;
@@ -74,13 +74,15 @@ final class LogStartState {
     /// the log is not writable. Performs no I/O.
     ///
     /// @param generation the log's generation; the task writes nothing once that has ended
-    Optional<LogStartCheckpoint> beginCheckpoint(LogStateWriter stateFiles, long generation) {
+    Optional<LogStartCheckpoint> beginCheckpoint(
+            LogMetadataFileWriter stateFiles, long generation) {
         return lifecycle.isWritable() && offset > checkpointedOffset
                 ? Optional.of(
                         new LogStartCheckpoint(
                                 stateFiles,
                                 generation,
-                                new LogStateWriter.ProducerSnapshot(offset, producerSnapshot)))
+                                new LogMetadataFileWriter.ProducerSnapshot(
+                                        offset, producerSnapshot)))
                 : Optional.empty();
     }
 
@@ -89,7 +91,7 @@ final class LogStartState {
     /// @return the checkpointed start offset
     long completeCheckpoint(LogStartCheckpoint checkpoint) {
         var failure = checkpoint.failure();
-        if (failure != null && !lifecycle.isClosed() && !LogLifecycle.isRetriable(failure)) {
+        if (failure != null && !lifecycle.isClosed() && !LogWritabilityState.isRetriable(failure)) {
             throw lifecycle.fail(failure);
         }
         // A reset checkpoints its own start offset and supersedes checkpoints begun before it.

@@ -7,7 +7,7 @@ import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.producer.SequenceCheck;
 import dev.weir.log.recovery.LogRecovery;
-import dev.weir.log.recovery.LogScrub;
+import dev.weir.log.recovery.PartitionLogScrubber;
 import dev.weir.log.recovery.RecoveryMode;
 import dev.weir.log.recovery.RecoveryReport;
 import dev.weir.log.segment.LogSegment;
@@ -40,20 +40,20 @@ import java.util.function.IntConsumer;
 ///
 /// This class is a facade over four classes that each own part of the state. [SegmentedLog] owns
 /// the segment list, the end offsets, the epochs and the producer state, and lists the calls that
-/// change them. [LogStartState] owns the start offset, [LogLifecycle] tracks whether the log
-/// accepts changes, and [LogCleaner] decides on deletion and compaction.
+/// change them. [LogStartState] owns the start offset, [LogWritabilityState] tracks whether the log
+/// accepts changes, and [LogCleanupPlanner] decides on deletion and compaction.
 public final class PartitionLog implements AutoCloseable {
 
     private RecoveryReport recoveryReport;
     private final LogDirectory directory;
     private final TopicIdPartition partition;
     private final Path path;
-    private final LogLifecycle lifecycle;
+    private final LogWritabilityState lifecycle;
     private final LogStartState startState;
     private final SegmentedLog log;
-    private final LogCleaner cleaner;
+    private final LogCleanupPlanner cleaner;
     private final LogReader reader;
-    private final LogScrub scrub;
+    private final PartitionLogScrubber scrub;
     private final WriteRateMeter writes = new WriteRateMeter();
 
     private PartitionLog(
@@ -66,14 +66,14 @@ public final class PartitionLog implements AutoCloseable {
         this.directory = directory;
         this.partition = partition;
         this.path = files.directory();
-        this.lifecycle = new LogLifecycle(path);
+        this.lifecycle = new LogWritabilityState(path);
         this.startState =
                 new LogStartState(
                         lifecycle, opening.outcome().logStartOffset(), opening.startProducers());
         this.log = new SegmentedLog(directory, partition, opening, config, lifecycle, startState);
-        this.cleaner = new LogCleaner(log, startState, lifecycle, files);
+        this.cleaner = new LogCleanupPlanner(log, startState, lifecycle, files);
         this.reader = new LogReader(path, files.context(), log::segments);
-        this.scrub = new LogScrub(files, log::segments);
+        this.scrub = new PartitionLogScrubber(files, log::segments);
     }
 
     /// Opens and recovers a partition's log. Blocks on disk I/O; all recovered data is durable on
@@ -394,7 +394,7 @@ public final class PartitionLog implements AutoCloseable {
     /// Returns whether a truncation or reset ran out of disk space or file descriptors and must be
     /// retried. Until then, the log's start and end offsets are not reliable.
     public boolean isTruncationIncomplete() {
-        return lifecycle.pendingOperation() != LogLifecycle.PendingOperation.NONE;
+        return lifecycle.pendingOperation() != LogWritabilityState.PendingOperation.NONE;
     }
 
     /// Reads complete batches. The first batch is returned even if it exceeds `maxBytes`.
@@ -434,7 +434,7 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     /// Returns the scrubber, which detects and repairs corruption in this log.
-    public LogScrub scrub() {
+    public PartitionLogScrubber scrub() {
         return scrub;
     }
 

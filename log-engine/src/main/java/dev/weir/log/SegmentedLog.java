@@ -2,14 +2,14 @@
 package dev.weir.log;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.log.LogLifecycle.PendingOperation;
+import dev.weir.log.LogWritabilityState.PendingOperation;
 import dev.weir.log.compaction.CompactionCheckpoint;
 import dev.weir.log.compaction.CompactionTask;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.ProducerStates;
-import dev.weir.log.recovery.LogStateWriter;
+import dev.weir.log.recovery.LogMetadataFileWriter;
 import dev.weir.log.recovery.SegmentRepair;
-import dev.weir.log.salvage.SegmentRestorer;
+import dev.weir.log.salvage.DeletedSegmentRestorer;
 import dev.weir.log.segment.BufferedBatchReader;
 import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.PartitionFiles;
@@ -55,9 +55,9 @@ final class SegmentedLog {
     private final LogDirectory directory;
     private final TopicIdPartition partition;
     private final PartitionFiles files;
-    private final LogLifecycle lifecycle;
+    private final LogWritabilityState lifecycle;
     private final LogStartState start;
-    private final LogStateWriter stateFiles;
+    private final LogMetadataFileWriter stateFiles;
     private final ActiveSegmentFactory segmentFactory;
     private final CompactionCheckpoint compactionFile;
 
@@ -81,14 +81,14 @@ final class SegmentedLog {
     private @Nullable LogFlush flushInFlight;
 
     /// The producer snapshots that no completed flush has written yet. The list is immutable.
-    private List<LogStateWriter.ProducerSnapshot> pendingSnapshots = List.of();
+    private List<LogMetadataFileWriter.ProducerSnapshot> pendingSnapshots = List.of();
 
     SegmentedLog(
             LogDirectory directory,
             TopicIdPartition partition,
             RecoveredLog opening,
             LogConfig config,
-            LogLifecycle lifecycle,
+            LogWritabilityState lifecycle,
             LogStartState start) {
         var outcome = opening.outcome();
         this.directory = directory;
@@ -104,7 +104,7 @@ final class SegmentedLog {
         this.epochs = outcome.epochs();
         this.producers = opening.producers();
         this.lastAppendMs = opening.nowMs();
-        this.stateFiles = new LogStateWriter(files, epochs, start::offset);
+        this.stateFiles = new LogMetadataFileWriter(files, epochs, start::offset);
         this.segmentFactory = new ActiveSegmentFactory(files, directory.config());
         this.compactionFile = new CompactionCheckpoint(files, endOffset);
     }
@@ -223,7 +223,7 @@ final class SegmentedLog {
         try {
             active.append(buffers, bytes, newEndOffset);
         } catch (LogException e) {
-            if (!LogLifecycle.isRetriable(e)) {
+            if (!LogWritabilityState.isRetriable(e)) {
                 throw lifecycle.fail(e);
             }
             // Part of the write may have reached the file. Sealing prevents overwriting it.
@@ -280,7 +280,8 @@ final class SegmentedLog {
     private void addPendingSnapshot() {
         var updated = new ArrayList<>(pendingSnapshots);
         updated.removeIf(snapshot -> snapshot.offset() == endOffset);
-        updated.add(new LogStateWriter.ProducerSnapshot(endOffset, producers.encodeSnapshot()));
+        updated.add(
+                new LogMetadataFileWriter.ProducerSnapshot(endOffset, producers.encodeSnapshot()));
         pendingSnapshots = List.copyOf(updated);
     }
 
@@ -333,7 +334,7 @@ final class SegmentedLog {
             return new FlushResult.Superseded();
         }
         if (error != null) {
-            return LogLifecycle.isRetriable(error)
+            return LogWritabilityState.isRetriable(error)
                     ? new FlushResult.Rejected(error)
                     : new FlushResult.Failed(lifecycle.fail(error));
         }
@@ -481,7 +482,7 @@ final class SegmentedLog {
         stateFiles.write(
                 generation,
                 newEpochs,
-                List.of(new LogStateWriter.ProducerSnapshot(startOffset, encoded)));
+                List.of(new LogMetadataFileWriter.ProducerSnapshot(startOffset, encoded)));
         files.writeLogStart(startOffset);
         files.syncEntries(true);
         start.completeReset(startOffset);
@@ -615,7 +616,7 @@ final class SegmentedLog {
             files.syncEntries(true);
             for (var segment : lost) {
                 try {
-                    SegmentRestorer.restore(files, segment, config.indexIntervalBytes());
+                    DeletedSegmentRestorer.restore(files, segment, config.indexIntervalBytes());
                 } catch (LogException e) {
                     failures.add(e);
                 }

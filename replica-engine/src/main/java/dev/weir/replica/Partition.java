@@ -6,7 +6,7 @@ import dev.weir.log.producer.ActiveProducer;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.OffsetQuery;
-import dev.weir.replica.core.ReplicaReport;
+import dev.weir.replica.core.ReplicaDiagnostics;
 
 import java.util.List;
 import java.util.Optional;
@@ -45,7 +45,7 @@ public interface Partition {
     ///
     /// @return a future that is completed on the partition's mailbox thread, which dependent stages
     ///   must not block; it fails with `RejectedExecutionException` if the queue is full
-    CompletableFuture<ReplicaReport> report();
+    CompletableFuture<ReplicaDiagnostics> report();
 
     /// Returns what the log contains at an offset, whether or not it is committed.
     ///

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica;
 
+import dev.weir.log.salvage.IntactOffsetsSummary;
 import dev.weir.log.salvage.OffsetRange;
 import dev.weir.log.salvage.SalvagePlan;
-import dev.weir.log.salvage.SalvageSummary;
 
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -22,7 +22,7 @@ public interface ReplicaSalvage {
     /// @param hasLostData whether its log fails to open, or was quarantined and has not been
     ///   replicated again yet
     /// @param logs its log and its pending quarantined logs
-    record Scan(boolean hasLostData, List<SalvageSummary> logs) {}
+    record Scan(boolean hasLostData, List<IntactOffsetsSummary> logs) {}
 
     /// Reads all files of the replica and changes nothing.
     CompletableFuture<Scan> scan();

@@ -7,7 +7,7 @@ import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.broker.limits.OverloadErrors;
-import dev.weir.broker.limits.ResponseMemory;
+import dev.weir.broker.limits.ResponseMemoryLimiter;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.net.ProtocolDetector;
 
@@ -31,7 +31,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 /// exempt, because their handlers account for their own memory.
 ///
 /// Thread-safe.
-public record ResponseSizeLimiter(ResponseMemory memory) implements ServerInterceptor {
+public record ResponseSizeLimiter(ResponseMemoryLimiter memory) implements ServerInterceptor {
 
     private static final Logger LOG = LoggerFactory.getLogger(ResponseSizeLimiter.class);
 
@@ -77,12 +77,12 @@ public record ResponseSizeLimiter(ResponseMemory memory) implements ServerInterc
 
     private static final class CountedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
 
-        private final ResponseMemory memory;
-        private final Queue<ResponseMemory.Lease> unsent = new ConcurrentLinkedQueue<>();
+        private final ResponseMemoryLimiter memory;
+        private final Queue<ResponseMemoryLimiter.Lease> unsent = new ConcurrentLinkedQueue<>();
         private volatile boolean isRejected;
         private volatile boolean isEnded;
 
-        CountedCall(ServerCall<Q, A> call, ResponseMemory memory) {
+        CountedCall(ServerCall<Q, A> call, ResponseMemoryLimiter memory) {
             super(call);
             this.memory = memory;
         }
@@ -93,7 +93,7 @@ public record ResponseSizeLimiter(ResponseMemory memory) implements ServerInterc
                 return;
             }
             int bytes = response instanceof MessageLite message ? message.getSerializedSize() : 0;
-            if (bytes <= ResponseMemory.MAX_UNCOUNTED_BYTES) {
+            if (bytes <= ResponseMemoryLimiter.MAX_UNCOUNTED_BYTES) {
                 super.sendMessage(response);
                 return;
             }

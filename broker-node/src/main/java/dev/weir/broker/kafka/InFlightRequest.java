@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.ParsedRequestLimits;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.kafka.KafkaApi;
@@ -86,7 +86,7 @@ final class InFlightRequest implements KafkaCall {
     private final KafkaHandlerRegistry.Registration<?> registration;
     private final RequestHeaderData header;
     private final int sizeBytes;
-    private final RequestMemory memory;
+    private final RequestMemoryTracker memory;
     private final ResponseMemoryTracker responseMemory;
     private final @Nullable OversizedProduceTrimmer oversized;
 
@@ -318,12 +318,12 @@ final class InFlightRequest implements KafkaCall {
     }
 
     @Override
-    public FetchMemory fetchMemory() {
+    public FetchMemoryLimiter fetchMemory() {
         return host.context().memory().fetch();
     }
 
     @Override
-    public FetchMemory.Lease leaseFetchMemory() {
+    public FetchMemoryLimiter.Lease leaseFetchMemory() {
         return fetchMemory().lease(host::closeSlowConsumer);
     }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.security.RequestContext;
 
 import io.netty.channel.EventLoop;
@@ -63,11 +63,11 @@ public interface KafkaCall {
     }
 
     /// Returns the memory limit for records in responses.
-    FetchMemory fetchMemory();
+    FetchMemoryLimiter fetchMemory();
 
     /// Creates a lease for records that are waiting to be sent to this client. Revoking it closes
     /// the connection.
-    FetchMemory.Lease leaseFetchMemory();
+    FetchMemoryLimiter.Lease leaseFetchMemory();
 
     /// Runs `work` in request order with the connection's other ordered work.
     ///

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import dev.weir.broker.limits.ListenerMemory;
+import dev.weir.broker.limits.ListenerMemoryBudgets;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.metrics.NodeMetrics;
@@ -20,7 +20,7 @@ import java.util.concurrent.Executor;
 /// @param isInternal whether the peers are other nodes that forward their clients' requests
 public record KafkaListenerContext(
         NodeReadiness state,
-        ListenerMemory memory,
+        ListenerMemoryBudgets memory,
         Executor workers,
         Executor admin,
         NodeMetrics metrics,

@@ -19,7 +19,7 @@ final class RequestFrame {
 
     private final int sizeBytes;
     private final int capacityBytes;
-    private final RequestMemory memory;
+    private final RequestMemoryTracker memory;
     private final @Nullable OversizedProduceTrimmer oversized;
     private byte[] bytes;
     private int storedBytes;
@@ -33,7 +33,12 @@ final class RequestFrame {
     /// @param sizeBytes the length that the client announced
     /// @param capacityBytes the number of bytes to keep; below `sizeBytes` only for Produce
     /// @param memory holds `capacityBytes`
-    RequestFrame(short apiKey, int sizeBytes, int capacityBytes, RequestMemory memory, long nowMs) {
+    RequestFrame(
+            short apiKey,
+            int sizeBytes,
+            int capacityBytes,
+            RequestMemoryTracker memory,
+            long nowMs) {
         this.sizeBytes = sizeBytes;
         this.capacityBytes = capacityBytes;
         this.memory = memory;
@@ -50,7 +55,7 @@ final class RequestFrame {
         return sizeBytes;
     }
 
-    RequestMemory memory() {
+    RequestMemoryTracker memory() {
         return memory;
     }
 

@@ -112,7 +112,7 @@ final class RequestFrameReader {
         }
         int capacityBytes = Math.min(sizeBytes, context.maxFrameBytes());
         var budget = context.budget(apiKey);
-        var memory = new RequestMemory(budget, capacityBytes);
+        var memory = new RequestMemoryTracker(budget, capacityBytes);
         boolean isSmall = apiKey != KafkaApi.PRODUCE.key() && sizeBytes <= MAX_SMALL_BYTES;
         if (isSmall ? budget.tryAcquireAhead(capacityBytes) : budget.tryAcquire(capacityBytes)) {
             frame = new RequestFrame(apiKey, sizeBytes, capacityBytes, memory, StreamTimer.nowMs());
@@ -125,7 +125,7 @@ final class RequestFrameReader {
     }
 
     private void onMemoryGranted(
-            short apiKey, int sizeBytes, int capacityBytes, RequestMemory memory) {
+            short apiKey, int sizeBytes, int capacityBytes, RequestMemoryTracker memory) {
         if (isEnded) {
             memory.releaseAll();
             return;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import dev.weir.broker.limits.ResponseMemory;
+import dev.weir.broker.limits.ResponseMemoryLimiter;
 import dev.weir.kafka.KafkaApi;
 
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -11,9 +11,9 @@ import org.slf4j.LoggerFactory;
 
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Charges the response to one Kafka request to the listener's [ResponseMemory]. If it does not
-/// fit, the connection is closed, because Kafka's protocol has no error code for that. Produce and
-/// Fetch responses are exempt: they are accounted for with their requests and their records,
+/// Charges the response to one Kafka request to the listener's [ResponseMemoryLimiter]. If it does
+/// not fit, the connection is closed, because Kafka's protocol has no error code for that. Produce
+/// and Fetch responses are exempt: they are accounted for with their requests and their records,
 /// respectively.
 ///
 /// Thread-safe.
@@ -23,7 +23,7 @@ final class ResponseMemoryTracker {
 
     private final InFlightRequest.Host host;
     private final KafkaApi api;
-    private final ResponseMemory.@Nullable Lease lease;
+    private final ResponseMemoryLimiter.@Nullable Lease lease;
     private final AtomicBoolean isClosed = new AtomicBoolean();
     private volatile boolean isRejected;
 

@@ -147,8 +147,8 @@ public final class PartitionVerifier {
 
     private Result verifyCompacted(
             PartitionRecordCursor sourceRecords, PartitionRecordCursor targetRecords) {
-        var sourceKeys = new CompactedKeyTracker();
-        var targetKeys = new CompactedKeyTracker();
+        var sourceKeys = new CompactionGapVerifier();
+        var targetKeys = new CompactionGapVerifier();
         long equal = 0;
         long removed = 0;
         while (true) {
@@ -192,7 +192,7 @@ public final class PartitionVerifier {
     }
 
     private void onOneSideOnly(
-            Record record, CompactedKeyTracker presentKeys, CompactedKeyTracker absentKeys) {
+            Record record, CompactionGapVerifier presentKeys, CompactionGapVerifier absentKeys) {
         if (record.key() == null) {
             throw mismatch(record.offset(), "only one side has it, and it has no key");
         }

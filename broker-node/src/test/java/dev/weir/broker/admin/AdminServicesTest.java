@@ -15,8 +15,8 @@ import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.routing.LeaderOffsetFetcher;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
+import dev.weir.broker.security.RequestedTopic;
 import dev.weir.broker.security.TestCallers;
-import dev.weir.broker.security.TopicKey;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
@@ -86,7 +86,7 @@ class AdminServicesTest {
     @Test
     void rejectsInvalidRequestsWithoutCallingController() {
         var caller = TestCallers.ANONYMOUS;
-        var internal = new TopicKey.ByName("__consumer_offsets");
+        var internal = new RequestedTopic.ByName("__consumer_offsets");
         var grown = new TopicAdminService.AlterRequest(OptionalInt.of(5), new TreeMap<>(), false);
 
         assertThat(rejectionReason(() -> services.topics().create(topic("a b", 1), caller)))

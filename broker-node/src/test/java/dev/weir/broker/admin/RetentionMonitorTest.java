@@ -7,12 +7,12 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-/// Tests the remedy that [RetentionMonitor] reports while retention is suspended.
+/// Tests the remedy that [RetentionWarningMonitor] reports while retention is suspended.
 class RetentionMonitorTest {
 
     @Test
     void remedyForSuspendedRetentionCoversNodeThatNeverReturns() {
-        assertThat(RetentionMonitor.pending(List.of(3)).remedy())
+        assertThat(RetentionWarningMonitor.pending(List.of(3)).remedy())
                 .contains("weir cluster remove-broker", "weir cluster config");
     }
 }

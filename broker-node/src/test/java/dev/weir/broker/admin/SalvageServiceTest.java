@@ -8,14 +8,14 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
-import dev.weir.broker.security.PartitionKey;
+import dev.weir.broker.security.RequestedPartition;
+import dev.weir.broker.security.RequestedTopic;
 import dev.weir.broker.security.TestCallers;
-import dev.weir.broker.security.TopicKey;
 import dev.weir.common.DeletionBoundary;
 import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.salvage.IntactOffsetsSummary;
 import dev.weir.log.salvage.OffsetRange;
 import dev.weir.log.salvage.SalvagePlan;
-import dev.weir.log.salvage.SalvageSummary;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandResult;
@@ -67,7 +67,7 @@ class SalvageServiceTest {
                         new AccessControl(Authorizer.ALLOW_ALL),
                         new CommandSubmitter(cluster, new AppliedOffsetTracker()))
                 .salvage(
-                        new PartitionKey(new TopicKey.ById(TOPIC), 0),
+                        new RequestedPartition(new RequestedTopic.ById(TOPIC), 0),
                         true,
                         true,
                         TestCallers.ANONYMOUS,
@@ -114,7 +114,7 @@ class SalvageServiceTest {
         @Override
         public CompletableFuture<Scan> scan() {
             var log =
-                    new SalvageSummary(
+                    new IntactOffsetsSummary(
                             "t-0",
                             0,
                             9,

@@ -14,11 +14,11 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.fetch.FetchForwarder;
 import dev.weir.broker.fetch.FetchSubscription;
-import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.routing.ForwardingResources;
 import dev.weir.broker.routing.ReadBounds;
-import dev.weir.broker.routing.ReadStart;
+import dev.weir.broker.routing.ReadStartPosition;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.Principal;
 import dev.weir.common.TopicIdPartition;
@@ -62,7 +62,7 @@ class ForwardedFetchTest {
     private final Leader two = new Leader();
     private final Map<Integer, Channel> peers = new HashMap<>();
     private final StreamTimer timers = new StreamTimer();
-    private final FetchMemory budget = new FetchMemory(1 << 20);
+    private final FetchMemoryLimiter budget = new FetchMemoryLimiter(1 << 20);
     private final Reader reader = new Reader();
     private volatile Leadership leadership = new Leadership.Leader(1, 0);
     private FetchForwarder fetches;
@@ -251,7 +251,7 @@ class ForwardedFetchTest {
                 new FetchSubscription(
                         5,
                         new FetchSubscription.Target("t", partition),
-                        new ReadStart.Lookup(new OffsetQuery.Earliest()),
+                        new ReadStartPosition.Lookup(new OffsetQuery.Earliest()),
                         new FetchSubscription.Source("", false),
                         OptionalInt.empty(),
                         1_000_000);

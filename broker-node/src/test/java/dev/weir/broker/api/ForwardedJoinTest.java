@@ -15,16 +15,16 @@ import dev.weir.broker.group.GroupAdminService;
 import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.group.GroupRouter;
 import dev.weir.broker.group.OffsetsTopic;
+import dev.weir.broker.group.core.GroupCoordinatorSettings;
 import dev.weir.broker.group.core.GroupMemoryBudget;
-import dev.weir.broker.group.core.GroupSettings;
 import dev.weir.broker.grpc.CallerInterceptor;
-import dev.weir.broker.grpc.FetchContext;
+import dev.weir.broker.grpc.GrpcReadDependencies;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.grpc.group.GroupGrpcHandler;
 import dev.weir.broker.grpc.group.GrpcRemoteGroupClient;
 import dev.weir.broker.grpc.produce.PartitionCountNotifier;
 import dev.weir.broker.limits.ApiLimits;
-import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.limits.OpenStreamRegistry;
@@ -32,7 +32,7 @@ import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.net.ForwardingHeaders;
 import dev.weir.broker.routing.ForwardingResources;
-import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
@@ -159,7 +159,7 @@ class ForwardedJoinTest {
                         SELF,
                         source,
                         partitions,
-                        new GroupSettings(1, 1, 1, 1),
+                        new GroupCoordinatorSettings(1, 1, 1, 1),
                         new GroupMemoryBudget(1 << 20),
                         () -> true);
         var access = new AccessControl(Authorizer.ALLOW_ALL);
@@ -173,10 +173,10 @@ class ForwardedJoinTest {
                         },
                         nodeId -> Optional.ofNullable(peers.get(nodeId)),
                         timers,
-                        new FetchMemory(1 << 20));
+                        new FetchMemoryLimiter(1 << 20));
         var context =
-                new FetchContext(
-                        new PartitionRouter(SELF, source::image, partitions, access),
+                new GrpcReadDependencies(
+                        new RequestPartitionResolver(SELF, source::image, partitions, access),
                         new PartitionCountNotifier(source::image, Runnable::run),
                         forwarding,
                         new ApiLimits(1, 1, 1, 1, 1, 1, 1, 1),

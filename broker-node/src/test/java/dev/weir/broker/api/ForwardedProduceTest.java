@@ -6,16 +6,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.EmptyPartitionRegistry;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.net.ForwardingHeaders;
 import dev.weir.broker.net.TopicRefs;
-import dev.weir.broker.produce.BatchListener;
-import dev.weir.broker.produce.NodeLeaderLocator;
+import dev.weir.broker.produce.NodeForwardingEnvironment;
+import dev.weir.broker.produce.ProduceBatchListener;
 import dev.weir.broker.produce.ProduceService;
 import dev.weir.broker.produce.ProduceSession;
 import dev.weir.broker.routing.ForwardingResources;
-import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
@@ -69,7 +69,7 @@ class ForwardedProduceTest {
     private ProduceSession session;
 
     /// Records the outcome of one batch.
-    private static final class RecordingListener implements BatchListener {
+    private static final class RecordingListener implements ProduceBatchListener {
         final CompletableFuture<ProduceReceipt> receipt = new CompletableFuture<>();
         final CompletableFuture<ApiError> error = new CompletableFuture<>();
         final AtomicInteger released = new AtomicInteger();
@@ -124,12 +124,13 @@ class ForwardedProduceTest {
                         _ -> leadership,
                         nodeId -> Optional.ofNullable(peers.get(nodeId)),
                         timers,
-                        new FetchMemory(1 << 20));
+                        new FetchMemoryLimiter(1 << 20));
         var access = new AccessControl(Authorizer.ALLOW_ALL);
         var router =
-                new PartitionRouter(
+                new RequestPartitionResolver(
                         SELF, () -> ClusterImage.EMPTY, new EmptyPartitionRegistry(), access);
-        return new ProduceService(router, new NodeLeaderLocator(forwarding), RequestMeters.NONE)
+        return new ProduceService(
+                        router, new NodeForwardingEnvironment(forwarding), RequestMeters.NONE)
                 .openSession(TestCallers.client("anna", deadlineMs));
     }
 

@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.metrics.RequestMeters;
-import dev.weir.broker.produce.BatchListener;
-import dev.weir.broker.produce.NodeLeaderLocator;
+import dev.weir.broker.produce.NodeForwardingEnvironment;
+import dev.weir.broker.produce.ProduceBatchListener;
 import dev.weir.broker.produce.ProduceService;
 import dev.weir.broker.produce.ProduceSession;
 import dev.weir.broker.routing.ForwardingResources;
-import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.RequestContext;
@@ -40,9 +40,9 @@ import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ProduceReceipt;
-import dev.weir.replica.core.ReplicaReport;
+import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.storage.PartitionRegistry;
-import dev.weir.replica.storage.ReplicaChange;
+import dev.weir.replica.storage.ReplicaAssignmentChange;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -71,8 +71,8 @@ class LocalAndForwardedOrderingTest {
     private final StreamTimer timers = new StreamTimer();
     private volatile ClusterImage image = imageLedBy(SELF, 0);
     private int sequence;
-    private final PartitionRouter router =
-            new PartitionRouter(
+    private final RequestPartitionResolver router =
+            new RequestPartitionResolver(
                     SELF, () -> image, new OnePartition(), new AccessControl(Authorizer.ALLOW_ALL));
     private final ForwardingResources forwarding =
             new ForwardingResources(
@@ -80,9 +80,10 @@ class LocalAndForwardedOrderingTest {
                     router::leader,
                     _ -> Optional.of(other.channel()),
                     timers,
-                    new FetchMemory(1 << 20));
+                    new FetchMemoryLimiter(1 << 20));
     private final ProduceSession session =
-            new ProduceService(router, new NodeLeaderLocator(forwarding), RequestMeters.NONE)
+            new ProduceService(
+                            router, new NodeForwardingEnvironment(forwarding), RequestMeters.NONE)
                     .openSession(TestCallers.client("anna", RequestContext.NO_DEADLINE));
 
     /// A replica that queues produce commands for the test to complete.
@@ -121,7 +122,7 @@ class LocalAndForwardedOrderingTest {
         }
 
         @Override
-        public CompletableFuture<ReplicaReport> report() {
+        public CompletableFuture<ReplicaDiagnostics> report() {
             throw new UnsupportedOperationException();
         }
 
@@ -162,7 +163,7 @@ class LocalAndForwardedOrderingTest {
         }
 
         @Override
-        public void apply(long metadataOffset, List<ReplicaChange> changes) {
+        public void apply(long metadataOffset, List<ReplicaAssignmentChange> changes) {
             throw new UnsupportedOperationException();
         }
     }
@@ -222,7 +223,7 @@ class LocalAndForwardedOrderingTest {
                 partition.partition(),
                 TestApiClient.sequenced(7, 0, sequence++, value),
                 new ProduceSession.Options(Acks.ALL, OptionalInt.empty(), deadlineMs),
-                new BatchListener() {
+                new ProduceBatchListener() {
                     @Override
                     public void onStored(ProduceReceipt receipt) {
                         results.add(value);

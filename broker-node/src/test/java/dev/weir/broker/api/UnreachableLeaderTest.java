@@ -16,21 +16,21 @@ import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.group.GroupRouter;
 import dev.weir.broker.group.OffsetsTopic;
+import dev.weir.broker.group.core.GroupCoordinatorSettings;
 import dev.weir.broker.group.core.GroupMemoryBudget;
-import dev.weir.broker.group.core.GroupSettings;
 import dev.weir.broker.grpc.CallerInterceptor;
-import dev.weir.broker.grpc.admin.ExplainContext;
+import dev.weir.broker.grpc.admin.AdminGrpcDependencies;
+import dev.weir.broker.grpc.admin.ExplainDependencies;
 import dev.weir.broker.grpc.admin.ExplainGrpcHandler;
-import dev.weir.broker.grpc.admin.MetadataContext;
 import dev.weir.broker.limits.ApiLimits;
-import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.net.PeerChannels;
 import dev.weir.broker.routing.ForwardingResources;
-import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.common.DeletionBoundary;
@@ -110,7 +110,7 @@ class UnreachableLeaderTest {
                                 SELF,
                                 source,
                                 new EmptyPartitionRegistry(),
-                                new GroupSettings(1, 1, 1, 1),
+                                new GroupCoordinatorSettings(1, 1, 1, 1),
                                 new GroupMemoryBudget(1 << 20),
                                 () -> true)) {
             var server =
@@ -134,12 +134,14 @@ class UnreachableLeaderTest {
         }
     }
 
-    private ExplainContext context(
+    private ExplainDependencies context(
             FrozenMetadataSource source, GroupCoordinator groups, StreamTimer timers) {
         var access = new AccessControl(Authorizer.ALLOW_ALL);
-        var router = new PartitionRouter(SELF, source::image, new EmptyPartitionRegistry(), access);
+        var router =
+                new RequestPartitionResolver(
+                        SELF, source::image, new EmptyPartitionRegistry(), access);
         var metadata =
-                new MetadataContext(
+                new AdminGrpcDependencies(
                         source,
                         new EmptyPartitionRegistry(),
                         new AppliedOffsetTracker(),
@@ -153,8 +155,12 @@ class UnreachableLeaderTest {
                         RequestMeters.NONE);
         var forwarding =
                 new ForwardingResources(
-                        SELF, router::leader, PeerChannels.NONE, timers, new FetchMemory(1 << 20));
-        return new ExplainContext(
+                        SELF,
+                        router::leader,
+                        PeerChannels.NONE,
+                        timers,
+                        new FetchMemoryLimiter(1 << 20));
+        return new ExplainDependencies(
                 SELF,
                 metadata,
                 router,

@@ -15,11 +15,11 @@ import dev.weir.broker.grpc.CallerInterceptor;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.grpc.produce.ProduceRequestDispatcher;
 import dev.weir.broker.grpc.produce.ProduceResponseCallback;
-import dev.weir.broker.grpc.produce.RecordSetEncoder;
+import dev.weir.broker.grpc.produce.ProtoRecordBatchEncoder;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.produce.ProduceService;
-import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.TestCallers;
@@ -47,10 +47,10 @@ class InternalErrorsTest {
                             throw new UnsatisfiedLinkError("a library that cannot be loaded");
                         });
         var router =
-                new PartitionRouter(
+                new RequestPartitionResolver(
                         1, () -> ClusterImage.EMPTY, new EmptyPartitionRegistry(), access);
         var produceService = new ProduceService(router, null, RequestMeters.NONE);
-        var encoder = new RecordSetEncoder(_ -> 1 << 20, System::currentTimeMillis);
+        var encoder = new ProtoRecordBatchEncoder(_ -> 1 << 20, System::currentTimeMillis);
         var requests = new ProduceRequestDispatcher(produceService, encoder, RequestMeters.NONE);
         var received = new ArrayList<String>();
 

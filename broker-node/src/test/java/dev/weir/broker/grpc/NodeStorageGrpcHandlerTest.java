@@ -4,11 +4,11 @@ package dev.weir.broker.grpc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.broker.admin.DeletionEstimate;
-import dev.weir.broker.admin.NodeStorage;
-import dev.weir.broker.admin.RetentionQuery;
+import dev.weir.broker.admin.NodeStorageAdmin;
+import dev.weir.broker.admin.RetentionImpactEstimate;
+import dev.weir.broker.admin.RetentionImpactQuery;
 import dev.weir.broker.grpc.admin.NodeStorageGrpcHandler;
-import dev.weir.broker.grpc.admin.RemoteNodeStorage;
+import dev.weir.broker.grpc.admin.RemoteNodeStorageAdmin;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
@@ -61,7 +61,7 @@ class NodeStorageGrpcHandlerTest {
                         .start();
         var channel = InProcessChannelBuilder.forName(name).build();
         try {
-            var remote = new RemoteNodeStorage(_ -> Optional.of(channel), 2, 60_000);
+            var remote = new RemoteNodeStorageAdmin(_ -> Optional.of(channel), 2, 60_000);
 
             assertThatThrownBy(remote.orphans(Set.of(), false, Principal.ANONYMOUS)::join)
                     .hasMessageContaining("PERMISSION_DENIED");
@@ -77,11 +77,11 @@ class NodeStorageGrpcHandlerTest {
         }
     }
 
-    private final class Storage implements NodeStorage {
+    private final class Storage implements NodeStorageAdmin {
 
         @Override
-        public CompletableFuture<Map<Integer, DeletionEstimate>> estimate(
-                List<RetentionQuery> queries) {
+        public CompletableFuture<Map<Integer, RetentionImpactEstimate>> estimate(
+                List<RetentionImpactQuery> queries) {
             throw new UnsupportedOperationException();
         }
 

@@ -37,7 +37,7 @@ class OversizedProduceTrimmerTest {
         var wire =
                 Unpooled.wrappedBuffer(RawKafkaClient.frame(KafkaApi.PRODUCE, version, 7, request));
         int sizeBytes = wire.readInt();
-        var memory = new RequestMemory(new MemoryBudget(1), 0);
+        var memory = new RequestMemoryTracker(new MemoryBudget(1), 0);
         var frame = new RequestFrame(wire.readShort(), sizeBytes, CAPACITY_BYTES, memory, 0);
 
         while (wire.isReadable()) {

@@ -7,7 +7,7 @@ import dev.weir.broker.EmptyPartitionRegistry;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.error.PartitionErrors;
-import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.Principal;
@@ -30,8 +30,8 @@ import java.util.UUID;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/// Tests how [LeaderCall] forwards a request to a remote partition leader and retries it. The test
-/// supplies the leaders' responses.
+/// Tests how [RetryingLeaderCall] forwards a request to a remote partition leader and retries it.
+/// The test supplies the leaders' responses.
 class LeaderCallTest {
 
     private static final long TIMEOUT_SECONDS = 20;
@@ -44,10 +44,10 @@ class LeaderCallTest {
 
     private record SentRequest(StreamObserver<String> response, Context context) {}
 
-    private final class TestQuery implements LeaderCall.Query<String> {
+    private final class TestQuery implements RetryingLeaderCall.Query<String> {
 
         @Override
-        public void executeLocal(Partition replica, LeaderCall<String> call) {
+        public void executeLocal(Partition replica, RetryingLeaderCall<String> call) {
             throw new AssertionError("this node hosts no replica");
         }
 
@@ -80,14 +80,14 @@ class LeaderCallTest {
                         _ -> leadership,
                         _ -> Optional.of(channel),
                         timers,
-                        new FetchMemory(1 << 20));
+                        new FetchMemoryLimiter(1 << 20));
         var subject =
-                new LeaderCall.Target(
+                new RetryingLeaderCall.Target(
                         Principal.ANONYMOUS,
                         new TopicIdPartition(new UUID(1, 1), 0),
                         new PartitionErrors("t", 0, OptionalInt.empty()),
                         StreamTimer.nowMs() + deadlineMs);
-        new LeaderCall<>(forwarding, new EmptyPartitionRegistry(), subject, new TestQuery())
+        new RetryingLeaderCall<>(forwarding, new EmptyPartitionRegistry(), subject, new TestQuery())
                 .start();
     }
 

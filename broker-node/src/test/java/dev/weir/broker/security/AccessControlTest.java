@@ -8,7 +8,7 @@ import dev.weir.broker.EmptyPartitionRegistry;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.Authorizer.Action;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Authorizer.Resource;
@@ -36,9 +36,9 @@ class AccessControlTest {
     @Test
     void deniesTopicNameRegardlessOfExistence() {
         var router =
-                new PartitionRouter(
+                new RequestPartitionResolver(
                         1, () -> ClusterImage.EMPTY, new EmptyPartitionRegistry(), access);
-        var key = new TopicKey.ByName("secret");
+        var key = new RequestedTopic.ByName("secret");
 
         var rejection =
                 catchThrowableOfType(
@@ -71,7 +71,7 @@ class AccessControlTest {
                         () ->
                                 access.resolveTopic(
                                         image,
-                                        new TopicKey.ById(id),
+                                        new RequestedTopic.ById(id),
                                         TestCallers.ANONYMOUS,
                                         Operation.READ))
                 .error();

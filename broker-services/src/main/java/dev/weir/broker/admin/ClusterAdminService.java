@@ -6,8 +6,8 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
-import dev.weir.broker.security.PartitionKey;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.RequestedPartition;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.controller.core.CommandResult.Done;
@@ -51,7 +51,7 @@ public final class ClusterAdminService {
     ///
     /// @param directoryId the ID of the node's metadata directory
     /// @param host the host at which the other voters reach the node
-    public CompletionStage<CommittedChange<VotersUpdated>> addVoter(
+    public CompletionStage<CommittedCommandResult<VotersUpdated>> addVoter(
             int nodeId, UUID directoryId, String host, int port, RequestContext caller) {
         access.requireCluster(caller, Operation.ALTER);
         if (host.isBlank() || host.length() > MAX_HOST_LENGTH) {
@@ -71,7 +71,7 @@ public final class ClusterAdminService {
     }
 
     /// Removes the voter with the given node ID and metadata directory ID from the quorum.
-    public CompletionStage<CommittedChange<VotersUpdated>> removeVoter(
+    public CompletionStage<CommittedCommandResult<VotersUpdated>> removeVoter(
             int nodeId, UUID directoryId, RequestContext caller) {
         access.requireCluster(caller, Operation.ALTER);
         requireNodeId(nodeId);
@@ -80,7 +80,8 @@ public final class ClusterAdminService {
     }
 
     /// Unregisters a broker that has been shut down permanently.
-    public CompletionStage<CommittedChange<Done>> removeBroker(int nodeId, RequestContext caller) {
+    public CompletionStage<CommittedCommandResult<Done>> removeBroker(
+            int nodeId, RequestContext caller) {
         access.requireCluster(caller, Operation.ALTER);
         requireNodeId(nodeId);
         return submitter.submit(new ControllerCommand.UnregisterBroker(nodeId), Done.class, caller);
@@ -91,8 +92,8 @@ public final class ClusterAdminService {
     /// @param requested the partitions, or empty for all partitions, which is not allowed for an
     ///   unclean election
     /// @return the partitions whose leader changed
-    public CompletionStage<CommittedChange<LeadersElected>> electLeaders(
-            Collection<PartitionKey> requested, ElectionKind kind, RequestContext caller) {
+    public CompletionStage<CommittedCommandResult<LeadersElected>> electLeaders(
+            Collection<RequestedPartition> requested, ElectionKind kind, RequestContext caller) {
         access.requireCluster(caller, Operation.ALTER);
         if (requested.isEmpty() && kind == ElectionKind.UNCLEAN) {
             throw new ApiException(
@@ -107,7 +108,7 @@ public final class ClusterAdminService {
     }
 
     private SortedSet<TopicIdPartition> resolvePartitions(
-            Collection<PartitionKey> requested, RequestContext caller) {
+            Collection<RequestedPartition> requested, RequestContext caller) {
         var image = metadata.image();
         var partitions = new TreeSet<TopicIdPartition>();
         for (var key : requested) {
@@ -129,7 +130,7 @@ public final class ClusterAdminService {
 
     /// Repeats the command until it changes nothing, because a metadata batch holds a limited
     /// number of elections.
-    private CompletionStage<CommittedChange<LeadersElected>> elect(
+    private CompletionStage<CommittedCommandResult<LeadersElected>> elect(
             SortedSet<TopicIdPartition> partitions,
             ElectionKind kind,
             SortedSet<TopicIdPartition> elected,
@@ -148,7 +149,7 @@ public final class ClusterAdminService {
                                 return elect(partitions, kind, elected, round + 1, caller);
                             }
                             return CompletableFuture.completedStage(
-                                    new CommittedChange<>(
+                                    new CommittedCommandResult<>(
                                             new LeadersElected(elected),
                                             committed.metadataOffset()));
                         });

@@ -40,7 +40,7 @@ record CommandSubmitter(MetadataSource metadata, AppliedOffsetTracker appliedOff
     /// @param resultType the type of the command's result
     /// @return a stage that fails with an [ApiException] if the command was rejected or its commit
     ///   could not be confirmed
-    <R extends CommandResult> CompletionStage<CommittedChange<R>> submit(
+    <R extends CommandResult> CompletionStage<CommittedCommandResult<R>> submit(
             ControllerCommand command, Class<R> resultType, RequestContext caller) {
         long timeoutMs = caller.timeoutMs(StreamTimer.nowMs(), ApiLimits.ACK_TIMEOUT_MS);
         return metadata.gateway()
@@ -55,7 +55,7 @@ record CommandSubmitter(MetadataSource metadata, AppliedOffsetTracker appliedOff
                             }
                             long offset = committed.metadataOffset();
                             var change =
-                                    new CommittedChange<>(
+                                    new CommittedCommandResult<>(
                                             resultType.cast(committed.result()), offset);
                             return appliedOffset
                                     .awaitAtLeast(offset)
@@ -80,8 +80,8 @@ record CommandSubmitter(MetadataSource metadata, AppliedOffsetTracker appliedOff
     }
 
     /// A committed change is reported as successful even if this node is slow to apply it.
-    private static <R extends CommandResult> CommittedChange<R> warnIfNotApplied(
-            CommittedChange<R> change, @Nullable Throwable timeout) {
+    private static <R extends CommandResult> CommittedCommandResult<R> warnIfNotApplied(
+            CommittedCommandResult<R> change, @Nullable Throwable timeout) {
         if (timeout != null) {
             LOG.atWarn()
                     .addKeyValue("metadata_offset", change.metadataOffset())

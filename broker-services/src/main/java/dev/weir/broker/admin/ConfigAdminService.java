@@ -8,7 +8,7 @@ import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.security.TopicKey;
+import dev.weir.broker.security.RequestedTopic;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.common.GroupIdValidator;
 import dev.weir.metadata.controller.core.CommandResult.Done;
@@ -51,7 +51,7 @@ public final class ConfigAdminService {
 
         record Broker(int nodeId) implements Scope {}
 
-        record Topic(TopicKey key) implements Scope {}
+        record Topic(RequestedTopic key) implements Scope {}
 
         /// A consumer group, which does not have to exist yet.
         record Group(String name) implements Scope {}
@@ -101,7 +101,7 @@ public final class ConfigAdminService {
     ///
     /// @param values the new values by key; an empty value removes the resource's override
     /// @param validateOnly whether to validate the change without applying it
-    public CompletionStage<CommittedChange<Done>> alter(
+    public CompletionStage<CommittedCommandResult<Done>> alter(
             Scope scope,
             SortedMap<String, Optional<String>> values,
             boolean validateOnly,

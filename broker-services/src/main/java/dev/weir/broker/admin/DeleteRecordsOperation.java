@@ -5,9 +5,9 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.PartitionErrors;
 import dev.weir.broker.metadata.MetadataSource;
-import dev.weir.broker.routing.LeaderCall;
 import dev.weir.broker.routing.LeaderOffsetFetcher;
-import dev.weir.broker.routing.ReadStart;
+import dev.weir.broker.routing.ReadStartPosition;
+import dev.weir.broker.routing.RetryingLeaderCall;
 import dev.weir.broker.routing.core.LeaderRetryPolicy;
 import dev.weir.broker.security.Principal;
 import dev.weir.common.DeletionBoundary;
@@ -44,13 +44,13 @@ final class DeleteRecordsOperation {
     private final MetadataSource metadata;
     private final LeaderOffsetFetcher leaderOffsets;
     private final Target target;
-    private final ReadStart before;
+    private final ReadStartPosition before;
 
     /// The offset and leader epoch up to which to delete, once the leader has responded.
     private DeletionBoundary toDelete = DeletionBoundary.NONE;
 
     /// The final outcome, or `null` while the operation is pending.
-    private @Nullable DeletionOutcome outcome;
+    private @Nullable DeleteRecordsOutcome outcome;
 
     /// The partition to delete from, the caller, and the deadline for the leader's responses.
     ///
@@ -61,7 +61,7 @@ final class DeleteRecordsOperation {
             MetadataSource metadata,
             LeaderOffsetFetcher leaderOffsets,
             Target target,
-            ReadStart before) {
+            ReadStartPosition before) {
         this.metadata = metadata;
         this.leaderOffsets = leaderOffsets;
         this.target = target;
@@ -73,13 +73,13 @@ final class DeleteRecordsOperation {
     ///
     /// @param nowMs the wall-clock time
     /// @throws ApiException `INVALID_REQUEST`
-    static void validate(ReadStart before, long nowMs) {
-        if (before instanceof ReadStart.At(long offset) && offset < HIGH_WATERMARK) {
+    static void validate(ReadStartPosition before, long nowMs) {
+        if (before instanceof ReadStartPosition.At(long offset) && offset < HIGH_WATERMARK) {
             throw new ApiException(
                     ApiError.badField(
                             "before.offset", "must be at least 0, or -1 for the high watermark"));
         }
-        if (before instanceof ReadStart.Lookup(OffsetQuery.ForTimestamp(long timestampMs))
+        if (before instanceof ReadStartPosition.Lookup(OffsetQuery.ForTimestamp(long timestampMs))
                 && timestampMs > nowMs + MAX_CLOCK_SKEW_MS) {
             throw new ApiException(futureTimestampError(timestampMs, nowMs));
         }
@@ -109,7 +109,7 @@ final class DeleteRecordsOperation {
     /// Returns the outcome.
     ///
     /// @throws IllegalStateException if the operation is pending
-    DeletionOutcome outcome() {
+    DeleteRecordsOutcome outcome() {
         if (outcome == null) {
             throw new IllegalStateException("the deletion has no outcome yet");
         }
@@ -125,7 +125,9 @@ final class DeleteRecordsOperation {
     CompletionStage<Void> queryLeader() {
         var done = new CompletableFuture<Void>();
         queryLeader(
-                before instanceof ReadStart.Lookup(var query) ? query : new OffsetQuery.Latest(),
+                before instanceof ReadStartPosition.Lookup(var query)
+                        ? query
+                        : new OffsetQuery.Latest(),
                 response -> {
                     onOffsetsResponse(response);
                     done.complete(null);
@@ -139,7 +141,7 @@ final class DeleteRecordsOperation {
 
     private void onOffsetsResponse(ListOffsetsOutcome.Found response) {
         long end =
-                before instanceof ReadStart.At(long offset) && offset != HIGH_WATERMARK
+                before instanceof ReadStartPosition.At(long offset) && offset != HIGH_WATERMARK
                         ? offset
                         : response.offset();
         if (end > response.highWatermark()) {
@@ -206,11 +208,12 @@ final class DeleteRecordsOperation {
 
     private void markDeleted(long logStartOffset) {
         outcome =
-                new DeletionOutcome.Deleted(target.topic.name(), target.partition, logStartOffset);
+                new DeleteRecordsOutcome.Deleted(
+                        target.topic.name(), target.partition, logStartOffset);
     }
 
     private void markRejected(ApiError error) {
-        outcome = new DeletionOutcome.Rejected(target.topic.name(), target.partition, error);
+        outcome = new DeleteRecordsOutcome.Rejected(target.topic.name(), target.partition, error);
     }
 
     /// Queries the leader with the leader epoch from this node's image, so that a stale leader
@@ -224,7 +227,8 @@ final class DeleteRecordsOperation {
                 state.isPresent() ? OptionalInt.of(state.get().leaderEpoch()) : OptionalInt.empty();
         leaderOffsets.fetch(
                 query,
-                new LeaderCall.Target(target.principal, id(), errors(epoch), target.deadlineMs),
+                new RetryingLeaderCall.Target(
+                        target.principal, id(), errors(epoch), target.deadlineMs),
                 onResponse,
                 onRejected);
     }

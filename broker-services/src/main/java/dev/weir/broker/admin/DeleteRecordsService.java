@@ -8,12 +8,12 @@ import dev.weir.broker.error.MessageSanitizer;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.routing.LeaderOffsetFetcher;
-import dev.weir.broker.routing.PartitionRouter;
-import dev.weir.broker.routing.ReadStart;
+import dev.weir.broker.routing.ReadStartPosition;
+import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
-import dev.weir.broker.security.PartitionKey;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.RequestedPartition;
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.StreamTimer;
@@ -61,14 +61,14 @@ public final class DeleteRecordsService {
     ///
     /// @param before the position before which all records are deleted; offset -1 means the high
     ///   watermark
-    public record PartitionRequest(PartitionKey partition, ReadStart before) {}
+    public record PartitionRequest(RequestedPartition partition, ReadStartPosition before) {}
 
     /// Deletes records. Each partition succeeds or fails independently.
     ///
     /// @return one outcome per request, in the same order
     /// @throws ApiException if the request is invalid or not authorized, in which case nothing is
     ///   deleted
-    public CompletionStage<List<DeletionOutcome>> delete(
+    public CompletionStage<List<DeleteRecordsOutcome>> delete(
             List<PartitionRequest> requests, RequestContext caller) {
         limits.requirePartitions(requests.size());
         long nowMs = StreamTimer.nowMs();
@@ -99,7 +99,7 @@ public final class DeleteRecordsService {
             PartitionRequest request, RequestContext caller, long deadlineMs) {
         var image = metadata.image();
         var topic = access.resolveTopic(image, request.partition.topic(), caller, Operation.DELETE);
-        int partition = PartitionRouter.partition(topic, request.partition.number());
+        int partition = RequestPartitionResolver.partition(topic, request.partition.number());
         if (!configs.hasDeletePolicy(image, topic)) {
             throw new ApiException(
                     ApiError.of(

@@ -15,13 +15,13 @@ public record DeletionPlan(List<Entry> partitions) {
     /// The estimate for one partition.
     ///
     /// @param estimate empty if the partition has no leader or the leader did not respond
-    public record Entry(String topic, int partition, Optional<DeletionEstimate> estimate) {}
+    public record Entry(String topic, int partition, Optional<RetentionImpactEstimate> estimate) {}
 
     /// Returns the sum of all estimates.
-    public DeletionEstimate total() {
+    public RetentionImpactEstimate total() {
         return partitions.stream()
                 .flatMap(entry -> entry.estimate().stream())
-                .reduce(DeletionEstimate.NONE, DeletionEstimate::plus);
+                .reduce(RetentionImpactEstimate.NONE, RetentionImpactEstimate::plus);
     }
 
     /// Returns the number of partitions without an estimate.

@@ -6,7 +6,7 @@ import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.security.TopicKey;
+import dev.weir.broker.security.RequestedTopic;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.replica.Partition;
@@ -55,7 +55,7 @@ public record ReplicaDiskUsageService(
     ///
     /// @throws dev.weir.broker.error.ApiException as for [AccessControl#resolveTopic]
     public CompletionStage<Result> describeTopic(
-            TopicKey key, RequestContext caller, PeerClient peers) {
+            RequestedTopic key, RequestContext caller, PeerClient peers) {
         var topic = access.resolveTopic(metadata.image(), key, caller, Operation.DESCRIBE);
         var local = localUsage(topic).thenApply(Optional::of);
         if (caller.isForwarded()) {

@@ -7,8 +7,8 @@ import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
-import dev.weir.broker.security.PartitionKey;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.RequestedPartition;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.salvage.SalvagePlan;
 import dev.weir.metadata.controller.core.CommandResult;
@@ -69,7 +69,7 @@ public final class SalvageService {
     /// @param ignoreUnavailable whether to execute even if a replica could not be scanned
     /// @return a stage that fails with an [ApiException], which this method may also throw directly
     public CompletionStage<Result> salvage(
-            PartitionKey key,
+            RequestedPartition key,
             boolean execute,
             boolean ignoreUnavailable,
             RequestContext caller,
@@ -185,7 +185,7 @@ public final class SalvageService {
         return new Result(plan, unavailable);
     }
 
-    private CompletionStage<CommittedChange<CommandResult.LeadersElected>> elect(
+    private CompletionStage<CommittedCommandResult<CommandResult.LeadersElected>> elect(
             TopicIdPartition id, int leader, RequestContext caller) {
         var partitions = new TreeSet<>(List.of(id));
         return submitter.submit(

@@ -8,7 +8,7 @@ import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.security.TopicKey;
+import dev.weir.broker.security.RequestedTopic;
 import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.controller.core.CommandResult.TopicCreatedOrAltered;
 import dev.weir.metadata.controller.core.CommandResult.TopicRemoved;
@@ -62,7 +62,7 @@ public final class TopicAdminService {
             Map<String, String> configs,
             boolean validateOnly) {}
 
-    public CompletionStage<CommittedChange<TopicCreatedOrAltered>> create(
+    public CompletionStage<CommittedCommandResult<TopicCreatedOrAltered>> create(
             NewTopic request, RequestContext caller) {
         access.requireTopic(caller, Operation.CREATE, request.name);
         TopicErrors.requireName(request.name);
@@ -82,8 +82,8 @@ public final class TopicAdminService {
         return submitter.submit(command, TopicCreatedOrAltered.class, caller);
     }
 
-    public CompletionStage<CommittedChange<TopicRemoved>> delete(
-            TopicKey key, RequestContext caller) {
+    public CompletionStage<CommittedCommandResult<TopicRemoved>> delete(
+            RequestedTopic key, RequestContext caller) {
         var topic = access.resolveTopic(metadata.image(), key, caller, Operation.DELETE);
         return submitter.submit(
                 new ControllerCommand.DeleteTopic(byId(topic)), TopicRemoved.class, caller);
@@ -106,7 +106,7 @@ public final class TopicAdminService {
     public record AlterResult(TopicImage topic, List<String> warnings, long metadataOffset) {}
 
     public CompletionStage<AlterResult> alter(
-            TopicKey key, AlterRequest request, RequestContext caller) {
+            RequestedTopic key, AlterRequest request, RequestContext caller) {
         var topic = access.resolveTopic(metadata.image(), key, caller, Operation.ALTER);
         int partitions = request.partitions.orElse(0);
         limits.requirePartitions(partitions);

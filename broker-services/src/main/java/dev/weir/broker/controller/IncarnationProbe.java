@@ -8,7 +8,7 @@ import dev.weir.metadata.MalformedMetadataException;
 import dev.weir.metadata.codec.MetadataProtoConverter;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.controller.IdentityProbe;
-import dev.weir.metadata.controller.TcpBrokerProbe;
+import dev.weir.metadata.controller.TcpBrokerPortProbe;
 import dev.weir.metadata.controller.core.IdentityProbeResult;
 
 import io.grpc.ManagedChannel;
@@ -61,7 +61,7 @@ public final class IncarnationProbe extends IdentityServiceGrpc.IdentityServiceI
             // Saves a single node the cost of a gRPC client at every restart.
             return new IdentityProbeResult.Broker(incarnation);
         }
-        if (new TcpBrokerProbe().isRefused(endpoint)) {
+        if (new TcpBrokerPortProbe().isRefused(endpoint)) {
             return new IdentityProbeResult.None();
         }
         var channel = connect.apply(endpoint);

@@ -7,8 +7,8 @@ import dev.weir.api.internal.v1.HistoryUnavailable;
 import dev.weir.api.internal.v1.MetadataFeedServiceGrpc;
 import dev.weir.api.internal.v1.ReadHistoricalImageRequest;
 import dev.weir.api.internal.v1.ReadHistoricalImageResponse;
+import dev.weir.mailbox.IdleAwarePeriodicTask;
 import dev.weir.mailbox.NamedThreadFactory;
-import dev.weir.mailbox.OnDemandTask;
 import dev.weir.metadata.history.ImageLookupResult;
 import dev.weir.metadata.quorum.MetadataQuorum;
 
@@ -40,7 +40,7 @@ public final class MetadataFeedGrpcHandler
     private final Executor historyExecutor;
     private final Set<MetadataFeedStream> feeds = ConcurrentHashMap.newKeySet();
     private final ScheduledThreadPoolExecutor feedExecutor;
-    private final OnDemandTask leaderCheckTask;
+    private final IdleAwarePeriodicTask leaderCheckTask;
 
     /// @param quorum this node's quorum member
     /// @param historyExecutor the bounded, single-threaded executor that reads the metadata history
@@ -50,7 +50,7 @@ public final class MetadataFeedGrpcHandler
         feedExecutor =
                 new ScheduledThreadPoolExecutor(1, new NamedThreadFactory("metadata-feed-out"));
         leaderCheckTask =
-                new OnDemandTask(
+                new IdleAwarePeriodicTask(
                         feedExecutor,
                         LEADER_CHECK_INTERVAL_MS,
                         "quorum leader check for metadata feeds",

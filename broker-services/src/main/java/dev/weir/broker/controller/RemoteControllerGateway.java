@@ -28,7 +28,8 @@ public final class RemoteControllerGateway implements ControllerGateway, AutoClo
     private final ControllerLocator locator;
     private final ScheduledThreadPoolExecutor timer;
     private final AtomicInteger inFlight = new AtomicInteger();
-    private final CopyOnWriteArrayList<RemoteBrokerSession> sessions = new CopyOnWriteArrayList<>();
+    private final CopyOnWriteArrayList<BrokerHeartbeatSender> sessions =
+            new CopyOnWriteArrayList<>();
 
     public RemoteControllerGateway(ControllerLocator locator) {
         this.locator = locator;
@@ -50,7 +51,7 @@ public final class RemoteControllerGateway implements ControllerGateway, AutoClo
                                             + " retry later"),
                             0));
         }
-        var request = new ControllerRequest(locator, timer, command, timeout);
+        var request = new RetryingControllerCall(locator, timer, command, timeout);
         var result = request.start();
         return result.whenComplete((_, _) -> inFlight.decrementAndGet());
     }
@@ -58,7 +59,7 @@ public final class RemoteControllerGateway implements ControllerGateway, AutoClo
     @Override
     public BrokerSession openSession(int nodeId, UUID incarnation) {
         var session =
-                new RemoteBrokerSession(locator, timer, nodeId, incarnation, sessions::remove);
+                new BrokerHeartbeatSender(locator, timer, nodeId, incarnation, sessions::remove);
         sessions.add(session);
         session.start();
         return session;
@@ -67,14 +68,14 @@ public final class RemoteControllerGateway implements ControllerGateway, AutoClo
     /// Makes all sessions check their target immediately, after a controller activation or a change
     /// of the quorum leader. Thread-safe, and may be called on the thread that applies metadata.
     public void onPossibleLeaderChange() {
-        sessions.forEach(RemoteBrokerSession::checkConnection);
+        sessions.forEach(BrokerHeartbeatSender::checkConnection);
     }
 
     /// Closes all sessions and stops retries. Commands in flight may end as
     /// [CommandOutcome.Unknown]. Idempotent.
     @Override
     public void close() {
-        sessions.forEach(RemoteBrokerSession::close);
+        sessions.forEach(BrokerHeartbeatSender::close);
         timer.shutdown();
     }
 }

@@ -4,7 +4,7 @@ package dev.weir.broker.fetch;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.PartitionErrors;
 import dev.weir.broker.routing.LeaderErrors;
-import dev.weir.broker.routing.ReadStart;
+import dev.weir.broker.routing.ReadStartPosition;
 import dev.weir.broker.routing.core.LeaderRetryPolicy;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.StreamTimer;
@@ -28,7 +28,7 @@ public final class FetchSubscription {
 
     private final int id;
     private final Target target;
-    private final ReadStart start;
+    private final ReadStartPosition start;
     private final Source source;
     private final int maxBytes;
     private final LeaderRetryPolicy retryPolicy = new LeaderRetryPolicy(StreamTimer.nowMs());
@@ -60,7 +60,7 @@ public final class FetchSubscription {
     public FetchSubscription(
             int id,
             Target target,
-            ReadStart start,
+            ReadStartPosition start,
             Source source,
             OptionalInt leaderEpoch,
             int maxBytes) {
@@ -86,8 +86,8 @@ public final class FetchSubscription {
 
     /// Returns where to resume reading: the current offset once the subscription has started,
     /// otherwise the requested start.
-    ReadStart start() {
-        return started ? new ReadStart.At(nextOffset) : start;
+    ReadStartPosition start() {
+        return started ? new ReadStartPosition.At(nextOffset) : start;
     }
 
     public Source source() {

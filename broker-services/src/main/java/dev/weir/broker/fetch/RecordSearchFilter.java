@@ -5,8 +5,8 @@ import com.google.re2j.Pattern;
 
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
-import dev.weir.broker.limits.core.BoundedPattern;
-import dev.weir.broker.limits.core.PatternResult;
+import dev.weir.broker.limits.core.BoundedRegex;
+import dev.weir.broker.limits.core.PatternCompileResult;
 import dev.weir.record.Record;
 
 import org.jspecify.annotations.Nullable;
@@ -163,11 +163,11 @@ public final class RecordSearchFilter {
     }
 
     private static RecordSearchFilter matching(String expression) {
-        return switch (BoundedPattern.compile(expression)) {
-            case BoundedPattern pattern ->
+        return switch (BoundedRegex.compile(expression)) {
+            case BoundedRegex pattern ->
                     new RecordSearchFilter(
                             record -> anyText(record, pattern::isFoundIn), pattern.programSize());
-            case PatternResult.Rejected(var reason) -> throw invalid(reason);
+            case PatternCompileResult.Rejected(var reason) -> throw invalid(reason);
         };
     }
 

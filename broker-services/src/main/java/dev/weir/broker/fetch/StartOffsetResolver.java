@@ -3,7 +3,7 @@ package dev.weir.broker.fetch;
 
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.routing.ReadBounds;
-import dev.weir.broker.routing.ReadStart;
+import dev.weir.broker.routing.ReadStartPosition;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.OffsetQuery;
@@ -37,8 +37,8 @@ public final class StartOffsetResolver {
     /// subscription must have a local replica.
     public void resolve(FetchSubscription subscription) {
         switch (subscription.start()) {
-            case ReadStart.Lookup(var query) -> listOffsets(subscription, query);
-            case ReadStart.At(long offset) -> {
+            case ReadStartPosition.Lookup(var query) -> listOffsets(subscription, query);
+            case ReadStartPosition.At(long offset) -> {
                 subscription.seek(offset);
                 // Fetch as little as possible: this only checks that the offset exists.
                 subscription.fetch(1, false, o -> stream.execute(() -> onProbed(subscription, o)));

@@ -8,9 +8,9 @@ import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.group.core.GroupSnapshot;
 import dev.weir.broker.limits.ApiLimits;
-import dev.weir.broker.routing.LeaderCall;
 import dev.weir.broker.routing.LeaderQuery;
 import dev.weir.broker.routing.RemoteQuery;
+import dev.weir.broker.routing.RetryingLeaderCall;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.StreamTimer;
@@ -83,12 +83,12 @@ public record CoordinatorClient(GroupRouter router, PartitionRegistry partitions
                 .thenCompose(
                         partition -> {
                             var subject =
-                                    new LeaderCall.Target(
+                                    new RetryingLeaderCall.Target(
                                             caller.principal(),
                                             partition,
                                             errors(partition),
                                             deadlineMs);
-                            new LeaderCall<>(
+                            new RetryingLeaderCall<>(
                                             router.forwarding(),
                                             partitions,
                                             subject,
@@ -118,7 +118,7 @@ public record CoordinatorClient(GroupRouter router, PartitionRegistry partitions
                         request.group,
                         callId,
                         request.event.apply(callId),
-                        new GroupListener() {
+                        new CoordinatorResponseListener() {
 
                             @Override
                             public void onEffect(GroupEffect effect) {

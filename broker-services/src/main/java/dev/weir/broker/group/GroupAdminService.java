@@ -7,11 +7,11 @@ import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.group.core.GroupSummary;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.routing.LogBoundsFetcher;
-import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.Authorizer.Operation;
-import dev.weir.broker.security.PartitionKey;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.RequestedPartition;
 import dev.weir.common.TopicIdPartition;
 
 import java.util.Collection;
@@ -29,13 +29,15 @@ import java.util.concurrent.CompletionStage;
 public final class GroupAdminService {
 
     private final GroupRouter groupRouter;
-    private final PartitionRouter router;
+    private final RequestPartitionResolver router;
     private final RemoteCoordinatorClient remote;
     private final CoordinatorClient coordinatorClient;
     private final LogBoundsFetcher bounds;
 
     public GroupAdminService(
-            GroupRouter groupRouter, PartitionRouter router, RemoteCoordinatorClient remote) {
+            GroupRouter groupRouter,
+            RequestPartitionResolver router,
+            RemoteCoordinatorClient remote) {
         this.groupRouter = groupRouter;
         this.router = router;
         this.remote = remote;
@@ -143,7 +145,7 @@ public final class GroupAdminService {
     }
 
     /// An offset to commit for one partition.
-    public record OffsetToSet(PartitionKey partition, CommittedOffset offset) {}
+    public record OffsetToSet(RequestedPartition partition, CommittedOffset offset) {}
 
     /// Sets committed offsets for partitions that no member owns. The group need not exist yet.
     ///
@@ -151,7 +153,7 @@ public final class GroupAdminService {
     public CompletionStage<Void> setOffsets(
             String group,
             Collection<OffsetToSet> requested,
-            Collection<PartitionKey> removed,
+            Collection<RequestedPartition> removed,
             RequestContext caller) {
         validateAndAuthorize(group, caller, Operation.ALTER);
         var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
@@ -171,10 +173,10 @@ public final class GroupAdminService {
                         remote.setOffsets(group, offsets, removedPartitions)));
     }
 
-    private TopicIdPartition partition(PartitionKey key, RequestContext caller) {
+    private TopicIdPartition partition(RequestedPartition key, RequestContext caller) {
         var topic = router.topic(key.topic(), caller, Operation.READ);
         return new TopicIdPartition(
-                topic.topicId(), PartitionRouter.partition(topic, key.number()));
+                topic.topicId(), RequestPartitionResolver.partition(topic, key.number()));
     }
 
     private void validateAndAuthorize(String group, RequestContext caller, Operation operation) {

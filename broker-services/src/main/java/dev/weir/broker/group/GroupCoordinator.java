@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group;
 
+import dev.weir.broker.group.core.CoordinatorTimestamp;
+import dev.weir.broker.group.core.GroupCoordinatorSettings;
 import dev.weir.broker.group.core.GroupCoordinatorShard;
 import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.group.core.GroupMemoryBudget;
-import dev.weir.broker.group.core.GroupSettings;
 import dev.weir.broker.group.core.GroupSnapshot;
-import dev.weir.broker.group.core.GroupTime;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.NamedThreadFactory;
@@ -53,7 +53,7 @@ public final class GroupCoordinator implements AutoCloseable {
     private final int nodeId;
     private final MetadataSource metadata;
     private final PartitionRegistry partitions;
-    private final GroupSettings settings;
+    private final GroupCoordinatorSettings settings;
     private final GroupMemoryBudget memory;
     private final BooleanSupplier mayExpire;
     private final ScheduledThreadPoolExecutor executor;
@@ -73,7 +73,7 @@ public final class GroupCoordinator implements AutoCloseable {
             int nodeId,
             MetadataSource metadata,
             PartitionRegistry partitions,
-            GroupSettings settings,
+            GroupCoordinatorSettings settings,
             GroupMemoryBudget memory,
             BooleanSupplier mayExpire) {
         this.memory = memory;
@@ -107,7 +107,8 @@ public final class GroupCoordinator implements AutoCloseable {
     /// @param event an event that carries `callId`
     /// @param listener receives the effects of this event and of later events with the same call
     ///   id, or is notified that this node is not the coordinator
-    public void submit(String group, long callId, GroupEvent event, GroupListener listener) {
+    public void submit(
+            String group, long callId, GroupEvent event, CoordinatorResponseListener listener) {
         execute(
                 () -> {
                     var shard =
@@ -257,8 +258,8 @@ public final class GroupCoordinator implements AutoCloseable {
         }
     }
 
-    private GroupTime now() {
-        return new GroupTime(
+    private CoordinatorTimestamp now() {
+        return new CoordinatorTimestamp(
                 // Exclude process pauses: heartbeats cannot be received during them.
                 PauseDetector.instance().runningMs(),
                 System.currentTimeMillis(),

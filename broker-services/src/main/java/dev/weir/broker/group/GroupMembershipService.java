@@ -11,11 +11,11 @@ import dev.weir.broker.group.classic.core.ClassicResponse;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupEvent;
-import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.Authorizer.Operation;
-import dev.weir.broker.security.PartitionKey;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.security.TopicKey;
+import dev.weir.broker.security.RequestedPartition;
+import dev.weir.broker.security.RequestedTopic;
 import dev.weir.common.TopicIdPartition;
 
 import java.util.Collection;
@@ -43,10 +43,10 @@ import java.util.function.LongFunction;
 public final class GroupMembershipService {
 
     private final GroupRouter groupRouter;
-    private final PartitionRouter router;
+    private final RequestPartitionResolver router;
     private final LocalCoordinatorClient coordinatorClient;
 
-    public GroupMembershipService(GroupRouter groupRouter, PartitionRouter router) {
+    public GroupMembershipService(GroupRouter groupRouter, RequestPartitionResolver router) {
         this.groupRouter = groupRouter;
         this.router = router;
         this.coordinatorClient = new LocalCoordinatorClient(groupRouter);
@@ -59,12 +59,12 @@ public final class GroupMembershipService {
         ///
         /// @param errors the error of each rejected partition; errors with the same reason may
         ///   share one message
-        record Accepted(Map<PartitionKey, ApiError> errors) implements CommitResult {}
+        record Accepted(Map<RequestedPartition, ApiError> errors) implements CommitResult {}
 
         /// The whole commit was rejected.
         ///
         /// @param invalid partitions that failed validation, with their own errors
-        record Rejected(ClassicGroupError reason, Map<PartitionKey, ApiError> invalid)
+        record Rejected(ClassicGroupError reason, Map<RequestedPartition, ApiError> invalid)
                 implements CommitResult {}
     }
 
@@ -182,15 +182,15 @@ public final class GroupMembershipService {
             Collection<GroupAdminService.OffsetToSet> requested,
             RequestContext caller) {
         validateAndAuthorize(group, Operation.READ, caller);
-        var errors = new LinkedHashMap<PartitionKey, ApiError>();
+        var errors = new LinkedHashMap<RequestedPartition, ApiError>();
         var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
         // A message for each rejected partition would take many times the size of the request.
         var firstErrors = new EnumMap<ErrorReason, ApiError>(ErrorReason.class);
-        var keys = new HashMap<PartitionKey, TopicIdPartition>();
+        var keys = new HashMap<RequestedPartition, TopicIdPartition>();
         for (var each : requested) {
             try {
                 var topic = router.topic(each.partition().topic(), caller, Operation.READ);
-                int number = PartitionRouter.partition(topic, each.partition().number());
+                int number = RequestPartitionResolver.partition(topic, each.partition().number());
                 GroupApiErrors.requireMetadata(each.offset().metadata());
                 var partition = new TopicIdPartition(topic.topicId(), number);
                 offsets.put(partition, each.offset());
@@ -225,11 +225,11 @@ public final class GroupMembershipService {
                         _ -> new CommitResult.Rejected(ClassicGroupError.NOT_COORDINATOR, errors));
     }
 
-    private ApiError rejection(String group, PartitionKey key, TopicIdPartition partition) {
+    private ApiError rejection(String group, RequestedPartition key, TopicIdPartition partition) {
         if (groupRouter.metadata().image().topics().topic(partition.topicId()).isPresent()) {
             return GroupApiErrors.notOwner(group);
         }
-        return key.topic() instanceof TopicKey.ByName(var name)
+        return key.topic() instanceof RequestedTopic.ByName(var name)
                 ? TopicErrors.deleted(name)
                 : TopicErrors.unknown(partition.topicId());
     }

@@ -32,7 +32,7 @@ record LocalCoordinatorClient(GroupRouter router) {
                         group,
                         callId,
                         event,
-                        new GroupListener() {
+                        new CoordinatorResponseListener() {
 
                             @Override
                             public void onEffect(GroupEffect effect) {

@@ -2,11 +2,11 @@
 package dev.weir.broker.group;
 
 import dev.weir.broker.group.classic.core.ClassicRequest;
+import dev.weir.broker.group.core.CoordinatorTimestamp;
 import dev.weir.broker.group.core.GroupCoordinatorShard;
 import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.group.core.GroupSnapshot;
-import dev.weir.broker.group.core.GroupTime;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.Partition;
@@ -39,11 +39,11 @@ final class ShardRuntime {
     private final Partition partition;
     private final MetadataSource metadata;
     private final ScheduledExecutorService executor;
-    private final Supplier<GroupTime> clock;
+    private final Supplier<CoordinatorTimestamp> clock;
     private final Runnable requestTick;
     private final GroupCoordinatorShard shard;
-    private final GroupLog log;
-    private final Map<Long, GroupListener> listeners = new HashMap<>();
+    private final OffsetsPartitionLog log;
+    private final Map<Long, CoordinatorResponseListener> listeners = new HashMap<>();
     private State state = State.LOADING;
     private long metadataOffset;
 
@@ -56,7 +56,7 @@ final class ShardRuntime {
             MetadataSource metadata,
             GroupCoordinatorShard shard,
             ScheduledExecutorService executor,
-            Supplier<GroupTime> clock,
+            Supplier<CoordinatorTimestamp> clock,
             Runnable requestTick) {
         this.partition = partition;
         this.leaderEpoch = leaderEpoch;
@@ -65,7 +65,7 @@ final class ShardRuntime {
         this.clock = clock;
         this.requestTick = requestTick;
         this.shard = shard;
-        this.log = new GroupLog(partition, leaderEpoch, executor, this::onFailure);
+        this.log = new OffsetsPartitionLog(partition, leaderEpoch, executor, this::onFailure);
     }
 
     int leaderEpoch() {
@@ -115,7 +115,7 @@ final class ShardRuntime {
     }
 
     /// @param callId the id of the stream or call whose listener receives the effects
-    void submit(String group, long callId, GroupEvent event, GroupListener listener) {
+    void submit(String group, long callId, GroupEvent event, CoordinatorResponseListener listener) {
         // Apply the latest image first, so that a topic that this node already knows is not
         // mistaken for a deleted one.
         onImage(metadata.image());
@@ -220,6 +220,6 @@ final class ShardRuntime {
         shard.close();
         var pending = List.copyOf(listeners.values());
         listeners.clear();
-        pending.forEach(GroupListener::onNotCoordinator);
+        pending.forEach(CoordinatorResponseListener::onNotCoordinator);
     }
 }

@@ -5,7 +5,7 @@
 ///
 /// [dev.weir.broker.group.GroupCoordinator] owns the groups, on one thread. It performs the I/O and
 /// leaves all decisions to the state machines in `core`. It must not depend on client streams,
-/// which supply a [dev.weir.broker.group.GroupListener] instead.
+/// which supply a [dev.weir.broker.group.CoordinatorResponseListener] instead.
 /// [dev.weir.broker.group.GroupMembershipService] handles the requests of members.
 /// [dev.weir.broker.group.GroupAdminService] handles administrative requests and routes them to the
 /// coordinating node.

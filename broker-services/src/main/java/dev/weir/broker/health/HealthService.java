@@ -6,13 +6,13 @@ import dev.weir.broker.health.core.ClusterFacts;
 import dev.weir.broker.health.core.ClusterHealth;
 import dev.weir.broker.health.core.HealthEvaluator;
 import dev.weir.broker.health.core.QuorumHealth;
-import dev.weir.broker.health.core.StopAdvice;
+import dev.weir.broker.health.core.SafeToStopResult;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.status.ClusterStatusCollector;
-import dev.weir.broker.status.IncidentTracker;
+import dev.weir.broker.status.OutageStartTracker;
 import dev.weir.broker.status.core.ClusterStatus;
 import dev.weir.broker.status.core.NodeReport;
 import dev.weir.broker.status.core.NodeReport.ProcessInfo;
@@ -57,7 +57,7 @@ public final class HealthService {
             boolean isVoter,
             int leaderships,
             int replicas,
-            StopAdvice stopAdvice,
+            SafeToStopResult stopAdvice,
             Optional<ProcessInfo> process) {}
 
     /// All registered nodes.
@@ -71,7 +71,7 @@ public final class HealthService {
     private final MetadataSource metadata;
     private final AccessControl access;
     private final EffectiveConfigs configs;
-    private final IncidentTracker incidents;
+    private final OutageStartTracker incidents;
     private final ClusterStatusCollector collector;
     private final boolean hasKafkaGateway;
     private final AtomicReference<@Nullable Cached<ClusterHealth>> health = new AtomicReference<>();
@@ -83,7 +83,7 @@ public final class HealthService {
             MetadataSource metadata,
             AccessControl access,
             EffectiveConfigs configs,
-            IncidentTracker incidents,
+            OutageStartTracker incidents,
             ClusterStatusCollector collector,
             boolean hasKafkaGateway) {
         this.metadata = metadata;
@@ -207,7 +207,7 @@ public final class HealthService {
                             voters.contains(id),
                             leaderships.getOrDefault(id, 0),
                             replicas.getOrDefault(id, 0),
-                            StopAdvice.of(id, facts),
+                            SafeToStopResult.of(id, facts),
                             Optional.ofNullable(facts.clusterStatus().nodes().get(id))
                                     .map(NodeReport::process)));
         }

@@ -21,7 +21,7 @@ public final class OverloadErrors {
     }
 
     /// Returns the error for a response that does not fit into the memory for responses.
-    public static ApiError ofResponses(ResponseMemory memory, long responseBytes) {
+    public static ApiError ofResponses(ResponseMemoryLimiter memory, long responseBytes) {
         return ApiError.of(
                         ErrorReason.NODE_OVERLOADED,
                         "the node has no memory for a response of %d bytes; retry, request less, or increase WEIR_HEAP"

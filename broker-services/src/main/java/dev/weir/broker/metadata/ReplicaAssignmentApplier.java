@@ -13,7 +13,7 @@ import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.storage.PartitionRegistry;
-import dev.weir.replica.storage.ReplicaChange;
+import dev.weir.replica.storage.ReplicaAssignmentChange;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -83,8 +83,8 @@ public final class ReplicaAssignmentApplier {
 
     /// Images share their unchanged parts, so cheap identity comparisons suffice.
     @SuppressWarnings("ReferenceEquality")
-    private List<ReplicaChange> computeChanges(ClusterImage image) {
-        var changes = new ArrayList<ReplicaChange>();
+    private List<ReplicaAssignmentChange> computeChanges(ClusterImage image) {
+        var changes = new ArrayList<ReplicaAssignmentChange>();
         var configsChanged = !image.configs().byScope().equals(current.configs().byScope());
         var defaultsChanged = !defaults(image).equals(defaults(current));
         var brokers = changedBrokers(image);
@@ -144,7 +144,7 @@ public final class ReplicaAssignmentApplier {
             @Nullable TopicImage before,
             Set<Integer> brokers,
             ClusterImage image,
-            List<ReplicaChange> changes) {
+            List<ReplicaAssignmentChange> changes) {
         for (int partition = 0; partition < topic.partitions().size(); partition++) {
             var state = topic.partitions().get(partition);
             var unchanged =
@@ -161,7 +161,7 @@ public final class ReplicaAssignmentApplier {
                                 topic.topicId(),
                                 state.replicas().size());
                 changes.add(
-                        new ReplicaChange.Assigned(
+                        new ReplicaAssignmentChange.Assigned(
                                 new TopicIdPartition(topic.topicId(), partition),
                                 assignment(state, image.brokers()),
                                 settings.partition(),
@@ -171,7 +171,7 @@ public final class ReplicaAssignmentApplier {
     }
 
     @SuppressWarnings("ReferenceEquality")
-    private void addRemoved(ClusterImage image, List<ReplicaChange> changes) {
+    private void addRemoved(ClusterImage image, List<ReplicaAssignmentChange> changes) {
         for (var before : current.topics().all()) {
             var topic = image.topics().topic(before.topicId()).orElse(null);
             if (topic == before) {
@@ -181,7 +181,7 @@ public final class ReplicaAssignmentApplier {
                 if (hasLocalReplica(before, partition)
                         && (topic == null || !hasLocalReplica(topic, partition))) {
                     changes.add(
-                            new ReplicaChange.Removed(
+                            new ReplicaAssignmentChange.Removed(
                                     new TopicIdPartition(before.topicId(), partition)));
                 }
             }

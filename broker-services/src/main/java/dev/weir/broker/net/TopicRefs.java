@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
-import dev.weir.broker.security.TopicKey;
+import dev.weir.broker.security.RequestedTopic;
 
 import java.nio.ByteBuffer;
 import java.util.UUID;
@@ -21,10 +21,10 @@ public final class TopicRefs {
     /// Converts a protobuf topic reference.
     ///
     /// @throws ApiException `INVALID_REQUEST` if it has neither a name nor a valid id
-    public static TopicKey key(TopicRef ref) {
+    public static RequestedTopic key(TopicRef ref) {
         return switch (ref.getRefCase()) {
-            case NAME -> new TopicKey.ByName(ref.getName());
-            case ID -> new TopicKey.ById(id(ref.getId()));
+            case NAME -> new RequestedTopic.ByName(ref.getName());
+            case ID -> new RequestedTopic.ById(id(ref.getId()));
             case REF_NOT_SET ->
                     throw new ApiException(ApiError.badField("topic", "must have a name or an id"));
         };

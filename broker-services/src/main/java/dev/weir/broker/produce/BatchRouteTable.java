@@ -1,26 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.produce;
 
-import dev.weir.broker.produce.core.BatchRoute;
+import dev.weir.broker.produce.core.LocalOrForwardRouter;
 import dev.weir.common.TopicIdPartition;
 
 import java.util.HashMap;
 import java.util.Map;
 
 /// Tracks, for one produce session, whether each partition's in-flight batches go to the local
-/// replica or are forwarded. It holds a [BatchRoute] for each partition that has batches in flight.
+/// replica or are forwarded. It holds a [LocalOrForwardRouter] for each partition that has batches
+/// in flight.
 ///
 /// Thread-safe.
 final class BatchRouteTable {
 
-    private final Map<TopicIdPartition, BatchRoute> byPartition = new HashMap<>();
+    private final Map<TopicIdPartition, LocalOrForwardRouter> byPartition = new HashMap<>();
 
-    /// See [BatchRoute#tryLocal].
+    /// See [LocalOrForwardRouter#tryLocal].
     synchronized boolean tryLocal(TopicIdPartition partition, int epoch) {
-        return byPartition.computeIfAbsent(partition, _ -> new BatchRoute()).tryLocal(epoch);
+        return byPartition
+                .computeIfAbsent(partition, _ -> new LocalOrForwardRouter())
+                .tryLocal(epoch);
     }
 
-    /// See [BatchRoute#onLocalEnded].
+    /// See [LocalOrForwardRouter#onLocalEnded].
     synchronized boolean onLocalEnded(TopicIdPartition partition) {
         var route = byPartition.get(partition);
         if (route == null) {
@@ -37,7 +40,7 @@ final class BatchRouteTable {
     }
 
     synchronized void onForwardStarted(TopicIdPartition partition) {
-        byPartition.computeIfAbsent(partition, _ -> new BatchRoute()).onForwardStarted();
+        byPartition.computeIfAbsent(partition, _ -> new LocalOrForwardRouter()).onForwardStarted();
     }
 
     synchronized void onForwardEnded(TopicIdPartition partition) {
@@ -48,7 +51,7 @@ final class BatchRouteTable {
         }
     }
 
-    private void removeIfUnused(TopicIdPartition partition, BatchRoute route) {
+    private void removeIfUnused(TopicIdPartition partition, LocalOrForwardRouter route) {
         if (route.isUnused()) {
             byPartition.remove(partition);
         }

@@ -28,7 +28,7 @@ final class ForwardedRequest {
     final Acks acks;
     final long deadlineMs;
     final boolean keepsOffsets;
-    final BatchListener listener;
+    final ProduceBatchListener listener;
     @Nullable ApiError lastRejection;
 
     /// @param topic the topic name, for error messages
@@ -38,7 +38,7 @@ final class ForwardedRequest {
             int partition,
             ByteBuffer batch,
             ProduceSession.Options options,
-            BatchListener listener) {
+            ProduceBatchListener listener) {
         this.topic = topic;
         this.partition = partition;
         this.batch = batch;

@@ -44,7 +44,7 @@ final class ProduceForwarder implements UpstreamProduceStream.Listener {
 
     private static final Logger LOG = LoggerFactory.getLogger(ProduceForwarder.class);
 
-    private final LeaderLocator locator;
+    private final ForwardingEnvironment locator;
     private final PartitionRegistry partitions;
     private final RequestContext caller;
     private final SerialExecutor executor = new SerialExecutor(Runnable::run);
@@ -56,7 +56,8 @@ final class ProduceForwarder implements UpstreamProduceStream.Listener {
     private final Map<Integer, UpstreamProduceStream> upstreams = new HashMap<>();
     private final ForwardingContext<TopicIdPartition> context = new LiveContext();
 
-    ProduceForwarder(LeaderLocator locator, PartitionRegistry partitions, RequestContext caller) {
+    ProduceForwarder(
+            ForwardingEnvironment locator, PartitionRegistry partitions, RequestContext caller) {
         this.locator = locator;
         this.partitions = partitions;
         this.caller = caller;

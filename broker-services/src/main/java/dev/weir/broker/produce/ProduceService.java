@@ -2,7 +2,7 @@
 package dev.weir.broker.produce;
 
 import dev.weir.broker.metrics.RequestMeters;
-import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.metadata.image.TopicImage;
 
@@ -12,14 +12,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// each producer connection or call. Thread-safe.
 public final class ProduceService {
 
-    private final PartitionRouter router;
-    private final LeaderLocator locator;
+    private final RequestPartitionResolver router;
+    private final ForwardingEnvironment locator;
     private final RequestMeters meters;
     private final AtomicInteger keylessCounter = new AtomicInteger();
 
     /// @param router finds partitions on this node
     /// @param locator finds and connects to leaders on other nodes
-    public ProduceService(PartitionRouter router, LeaderLocator locator, RequestMeters meters) {
+    public ProduceService(
+            RequestPartitionResolver router, ForwardingEnvironment locator, RequestMeters meters) {
         this.router = router;
         this.locator = locator;
         this.meters = meters;

@@ -6,10 +6,10 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.InternalErrors;
 import dev.weir.broker.error.PartitionErrors;
 import dev.weir.broker.metrics.RequestMeters;
-import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.security.TopicKey;
+import dev.weir.broker.security.RequestedTopic;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.replica.Partition;
@@ -31,14 +31,14 @@ import java.util.OptionalInt;
 /// Thread-safe, but batches whose order matters must not be submitted concurrently.
 public final class ProduceSession implements AutoCloseable {
 
-    private final PartitionRouter router;
+    private final RequestPartitionResolver router;
     private final RequestMeters meters;
     private final RequestContext caller;
     private final @Nullable ProduceForwarder forwarder;
 
     /// @param forwarder null to reject batches for partitions that this node does not lead
     ProduceSession(
-            PartitionRouter router,
+            RequestPartitionResolver router,
             RequestMeters meters,
             RequestContext caller,
             @Nullable ProduceForwarder forwarder) {
@@ -68,7 +68,7 @@ public final class ProduceSession implements AutoCloseable {
     /// Resolves a topic and checks that the caller may write to it.
     ///
     /// @throws ApiException see [dev.weir.broker.security.AccessControl#resolveTopic]
-    public TopicImage topic(TopicKey key) {
+    public TopicImage topic(RequestedTopic key) {
         return router.topic(key, caller, Operation.WRITE);
     }
 
@@ -91,11 +91,11 @@ public final class ProduceSession implements AutoCloseable {
             int partition,
             ByteBuffer batch,
             Options options,
-            BatchListener listener) {
+            ProduceBatchListener listener) {
         try {
             var id =
                     new TopicIdPartition(
-                            topic.topicId(), PartitionRouter.partition(topic, partition));
+                            topic.topicId(), RequestPartitionResolver.partition(topic, partition));
             var forward = forwarder(options);
             var local = new LocalBatch(forward, topic.name(), id, options, batch, listener);
             if (forward == null) {
@@ -140,11 +140,11 @@ public final class ProduceSession implements AutoCloseable {
     }
 
     /// Counts forwarded records once they are stored.
-    private final class MeteringListener implements BatchListener {
+    private final class MeteringListener implements ProduceBatchListener {
 
-        private final BatchListener listener;
+        private final ProduceBatchListener listener;
 
-        MeteringListener(BatchListener listener) {
+        MeteringListener(ProduceBatchListener listener) {
             this.listener = listener;
         }
 
@@ -173,7 +173,7 @@ public final class ProduceSession implements AutoCloseable {
         private final String topic;
         private final TopicIdPartition id;
         private final Options options;
-        private final BatchListener listener;
+        private final ProduceBatchListener listener;
         // Cleared after the append, because its bytes are no longer charged to the memory budget.
         private @Nullable ByteBuffer batch;
 
@@ -183,7 +183,7 @@ public final class ProduceSession implements AutoCloseable {
                 TopicIdPartition id,
                 Options options,
                 ByteBuffer batch,
-                BatchListener listener) {
+                ProduceBatchListener listener) {
             this.forward = forward;
             this.topic = topic;
             this.id = id;

@@ -5,7 +5,7 @@ import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.metrics.ReplicationLinkMeters;
 import dev.weir.broker.net.NodeChannels;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.mailbox.OnDemandTask;
+import dev.weir.mailbox.IdleAwarePeriodicTask;
 import dev.weir.replica.ReplicaLinks;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
@@ -35,7 +35,7 @@ public final class ReplicationTransport implements ReplicaLinks, AutoCloseable {
     private final IncomingLinkManager incoming;
     private final Map<ReplicationStream.Peer, OutgoingLink> outgoing = new ConcurrentHashMap<>();
     private final Map<Integer, UUID> registered = new HashMap<>();
-    private final OnDemandTask ticks;
+    private final IdleAwarePeriodicTask ticks;
 
     /// Creates a transport without streams.
     ///
@@ -52,7 +52,7 @@ public final class ReplicationTransport implements ReplicaLinks, AutoCloseable {
         this.channels = channels;
         this.timer = timer;
         this.ticks =
-                new OnDemandTask(
+                new IdleAwarePeriodicTask(
                         timer,
                         ReplicationStream.TICK_MS,
                         "liveness checks of replication streams",

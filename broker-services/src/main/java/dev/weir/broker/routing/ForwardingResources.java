@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.routing;
 
-import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.net.PeerChannels;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.common.TopicIdPartition;
@@ -22,7 +22,7 @@ public record ForwardingResources(
         Function<TopicIdPartition, Leadership> leaders,
         PeerChannels peers,
         StreamTimer timers,
-        FetchMemory fetchMemory) {
+        FetchMemoryLimiter fetchMemory) {
 
     public Leadership leader(TopicIdPartition partition) {
         return leaders.apply(partition);

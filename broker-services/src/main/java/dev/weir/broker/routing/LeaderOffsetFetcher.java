@@ -24,14 +24,15 @@ public record LeaderOffsetFetcher(ForwardingResources forwarding, PartitionRegis
     /// @param onRejected called once on failure
     public void fetch(
             OffsetQuery query,
-            LeaderCall.Target target,
+            RetryingLeaderCall.Target target,
             Consumer<ListOffsetsOutcome.Found> onResponse,
             Consumer<ApiError> onRejected) {
         var request =
                 ListOffsetsRequest.newBuilder()
                         .setTopic(TopicRefs.ref(target.partition().topicId()))
                         .setPartition(target.partition().partition())
-                        .setPosition(StartPositionProtos.toProto(new ReadStart.Lookup(query)));
+                        .setPosition(
+                                StartPositionProtos.toProto(new ReadStartPosition.Lookup(query)));
         target.errors().requestEpoch().ifPresent(request::setLeaderEpoch);
         var leaderQuery =
                 new ListOffsetsLeaderQuery(
@@ -39,7 +40,7 @@ public record LeaderOffsetFetcher(ForwardingResources forwarding, PartitionRegis
                         target.errors(),
                         response -> onResponse.accept(found(response)),
                         onRejected);
-        new LeaderCall<>(forwarding, partitions, target, leaderQuery).start();
+        new RetryingLeaderCall<>(forwarding, partitions, target, leaderQuery).start();
     }
 
     private static ListOffsetsOutcome.Found found(ListOffsetsResponse response) {

@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 
 /// A read-only request to a partition's leader, whose response completes a future. It consists of
 /// two functions: one runs if this node is the leader, and the other sends the request to another
-/// node. [LeaderCall] executes it.
+/// node. [RetryingLeaderCall] executes it.
 ///
 /// @param local executes the request on the local replica and completes `result`, or passes an
 ///   error to its second argument
@@ -24,10 +24,10 @@ public record LeaderQuery<A>(
         BiConsumer<Partition, Consumer<ApiError>> local,
         RemoteQuery<A> remote,
         CompletableFuture<A> result)
-        implements LeaderCall.Query<A> {
+        implements RetryingLeaderCall.Query<A> {
 
     @Override
-    public void executeLocal(Partition replica, LeaderCall<A> call) {
+    public void executeLocal(Partition replica, RetryingLeaderCall<A> call) {
         local.accept(replica, call::onLocalRejection);
     }
 

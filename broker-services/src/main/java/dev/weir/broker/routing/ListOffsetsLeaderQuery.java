@@ -18,7 +18,7 @@ import java.util.function.Consumer;
 
 /// A ListOffsets request for a partition's leader. Resolves earliest, latest or a timestamp to an
 /// offset, and also returns the log start offset and the high watermark.
-public final class ListOffsetsLeaderQuery extends LocalReplicaQuery<ListOffsetsResponse> {
+public final class ListOffsetsLeaderQuery extends CallbackLeaderQuery<ListOffsetsResponse> {
 
     private final ListOffsetsRequest request;
     private final PartitionErrors errors;
@@ -37,7 +37,7 @@ public final class ListOffsetsLeaderQuery extends LocalReplicaQuery<ListOffsetsR
         this.request = request;
         this.errors = errors;
         if (!(StartPositionProtos.fromProto("position", request.getPosition())
-                instanceof ReadStart.Lookup(var parsed))) {
+                instanceof ReadStartPosition.Lookup(var parsed))) {
             throw new ApiException(
                     ApiError.badField("position", "must be earliest, latest or timestamp_ms"));
         }

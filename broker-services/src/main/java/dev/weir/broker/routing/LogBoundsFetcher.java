@@ -72,10 +72,10 @@ public record LogBoundsFetcher(ForwardingResources forwarding, PartitionRegistry
                                                         found.getLogStartOffset(),
                                                         found.getHighWatermark()))),
                         _ -> result.complete(Optional.empty()));
-        new LeaderCall<>(
+        new RetryingLeaderCall<>(
                         forwarding,
                         partitions,
-                        new LeaderCall.Target(principal, partition, errors, deadlineMs),
+                        new RetryingLeaderCall.Target(principal, partition, errors, deadlineMs),
                         query)
                 .start();
         return result;

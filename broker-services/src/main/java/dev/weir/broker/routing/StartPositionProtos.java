@@ -6,7 +6,7 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.replica.core.OffsetQuery;
 
-/// Converts a consumer's start position between [ReadStart] and its protobuf form.
+/// Converts a consumer's start position between [ReadStartPosition] and its protobuf form.
 public final class StartPositionProtos {
 
     private StartPositionProtos() {}
@@ -15,13 +15,14 @@ public final class StartPositionProtos {
     ///
     /// @param field the field name to use in the error
     /// @throws ApiException `INVALID_REQUEST` if no position is set
-    public static ReadStart fromProto(String field, StartPosition position) {
+    public static ReadStartPosition fromProto(String field, StartPosition position) {
         return switch (position.getPositionCase()) {
-            case EARLIEST -> new ReadStart.Lookup(new OffsetQuery.Earliest());
-            case LATEST -> new ReadStart.Lookup(new OffsetQuery.Latest());
+            case EARLIEST -> new ReadStartPosition.Lookup(new OffsetQuery.Earliest());
+            case LATEST -> new ReadStartPosition.Lookup(new OffsetQuery.Latest());
             case TIMESTAMP_MS ->
-                    new ReadStart.Lookup(new OffsetQuery.ForTimestamp(position.getTimestampMs()));
-            case OFFSET -> new ReadStart.At(position.getOffset());
+                    new ReadStartPosition.Lookup(
+                            new OffsetQuery.ForTimestamp(position.getTimestampMs()));
+            case OFFSET -> new ReadStartPosition.At(position.getOffset());
             case POSITION_NOT_SET ->
                     throw new ApiException(
                             ApiError.badField(
@@ -29,16 +30,19 @@ public final class StartPositionProtos {
         };
     }
 
-    static StartPosition toProto(ReadStart start) {
+    static StartPosition toProto(ReadStartPosition start) {
         var position = StartPosition.newBuilder();
         return switch (start) {
-            case ReadStart.At(long offset) -> position.setOffset(offset).build();
-            case ReadStart.Lookup(OffsetQuery.Earliest _) -> position.setEarliest(true).build();
-            case ReadStart.Lookup(OffsetQuery.Latest _) -> position.setLatest(true).build();
-            case ReadStart.Lookup(OffsetQuery.ForTimestamp(long timestampMs)) ->
+            case ReadStartPosition.At(long offset) -> position.setOffset(offset).build();
+            case ReadStartPosition.Lookup(OffsetQuery.Earliest _) ->
+                    position.setEarliest(true).build();
+            case ReadStartPosition.Lookup(OffsetQuery.Latest _) -> position.setLatest(true).build();
+            case ReadStartPosition.Lookup(OffsetQuery.ForTimestamp(long timestampMs)) ->
                     position.setTimestampMs(timestampMs).build();
-            case ReadStart.Lookup(OffsetQuery.MaxTimestamp query) -> throw invalidStart(query);
-            case ReadStart.Lookup(OffsetQuery.EndOfEpoch query) -> throw invalidStart(query);
+            case ReadStartPosition.Lookup(OffsetQuery.MaxTimestamp query) ->
+                    throw invalidStart(query);
+            case ReadStartPosition.Lookup(OffsetQuery.EndOfEpoch query) ->
+                    throw invalidStart(query);
         };
     }
 

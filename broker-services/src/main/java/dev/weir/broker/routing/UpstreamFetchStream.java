@@ -7,7 +7,7 @@ import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.Subscribe;
 import dev.weir.api.v1.Unsubscribe;
 import dev.weir.broker.error.ApiError;
-import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.net.ForwardingHeaders;
 import dev.weir.broker.net.TopicRefs;
@@ -71,7 +71,10 @@ public final class UpstreamFetchStream<R>
     /// @param leaderEpoch the highest leader epoch that the reader has seen
     /// @param maxBytes the size limit of one response
     public record SubscriptionRequest(
-            TopicIdPartition partition, ReadStart start, OptionalInt leaderEpoch, int maxBytes) {}
+            TopicIdPartition partition,
+            ReadStartPosition start,
+            OptionalInt leaderEpoch,
+            int maxBytes) {}
 
     /// A response from the leader for one subscription.
     public sealed interface Push {
@@ -91,7 +94,7 @@ public final class UpstreamFetchStream<R>
 
     private final int nodeId;
     private final Listener<R> listener;
-    private final FetchMemory.Lease memory;
+    private final FetchMemoryLimiter.Lease memory;
     private final Map<Integer, R> readers = new HashMap<>();
     private @Nullable ClientCallStreamObserver<FetchRequest> call;
     private @Nullable Push held;
@@ -100,7 +103,7 @@ public final class UpstreamFetchStream<R>
     private int lastId;
     private boolean isEnded;
 
-    private UpstreamFetchStream(int nodeId, Listener<R> listener, FetchMemory fetchMemory) {
+    private UpstreamFetchStream(int nodeId, Listener<R> listener, FetchMemoryLimiter fetchMemory) {
         this.nodeId = nodeId;
         this.listener = listener;
         this.memory = fetchMemory.lease(() -> listener.onRevoked(this));

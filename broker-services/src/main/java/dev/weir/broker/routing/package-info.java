@@ -3,10 +3,10 @@
 /// Routes requests to the leader of a partition, on this node or another, and retries them across
 /// leader changes.
 ///
-/// [PartitionRouter] resolves a request's topic and partition. [LeaderCall] sends a single
-/// read-only request to the leader. [UpstreamProduceStream] and [UpstreamFetchStream] forward
-/// produce and fetch streams. Calls between nodes always use gRPC, regardless of the client's
-/// protocol.
+/// [RequestPartitionResolver] resolves a request's topic and partition. [RetryingLeaderCall] sends
+/// a single read-only request to the leader. [UpstreamProduceStream] and [UpstreamFetchStream]
+/// forward produce and fetch streams. Calls between nodes always use gRPC, regardless of the
+/// client's protocol.
 @NullMarked
 package dev.weir.broker.routing;
 

@@ -78,11 +78,12 @@ public final class AccessControl {
     /// @throws ApiException `ACL_DENIED`, `INVALID_TOPIC_NAME`, `UNKNOWN_TOPIC_OR_PARTITION` or
     ///   `UNKNOWN_TOPIC_ID`
     public TopicImage resolveTopic(
-            ClusterImage image, TopicKey key, RequestContext caller, Operation operation) {
+            ClusterImage image, RequestedTopic key, RequestContext caller, Operation operation) {
         var topic =
                 switch (key) {
-                    case TopicKey.ByName(var name) -> resolveByName(image, name, caller, operation);
-                    case TopicKey.ById(var id) ->
+                    case RequestedTopic.ByName(var name) ->
+                            resolveByName(image, name, caller, operation);
+                    case RequestedTopic.ById(var id) ->
                             image.topics()
                                     .topic(id)
                                     .filter(found -> allows(caller, operation, found.name()))

@@ -134,7 +134,7 @@ public final class ClusterStatusService {
         if (cached.isPresent()) {
             return CompletableFuture.completedStage(cached);
         }
-        var substring = SearchText.lowerCase("text", query.text);
+        var substring = SearchTextValidator.lowerCase("text", query.text);
         return metadata.readHistory(
                 history ->
                         changes.put(

@@ -80,7 +80,7 @@ public final class GroupSearch {
             ClusterStatus clusterStatus,
             Function<String, LagTrend> trends,
             Predicate<String> isVisible) {
-        var substring = SearchText.lowerCase("name_contains", query.nameContains);
+        var substring = SearchTextValidator.lowerCase("name_contains", query.nameContains);
         var found = new ArrayList<Row>();
         var countsByFilter = new EnumMap<Filter, Integer>(Filter.class);
         for (var lag : clusterStatus.groups().values()) {

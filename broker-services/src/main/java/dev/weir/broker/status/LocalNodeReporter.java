@@ -43,7 +43,7 @@ public record LocalNodeReporter(
         Supplier<String> clockWarning,
         BooleanSupplier isGcOverloaded,
         DiskSpaceReader disks,
-        NodeMonitor monitor,
+        NodeSymptomSampler monitor,
         PartitionRegistry partitions,
         GroupCoordinator groups,
         TrafficSampler traffic) {

@@ -104,7 +104,7 @@ public final class TopicSearch {
             ClusterImage image,
             ClusterStatus clusterStatus,
             Predicate<String> isVisible) {
-        var substring = SearchText.lowerCase("name_contains", query.nameContains);
+        var substring = SearchTextValidator.lowerCase("name_contains", query.nameContains);
         var found = new ArrayList<Row>();
         var countsByFilter = new EnumMap<Filter, Integer>(Filter.class);
         int totalTopics = 0;

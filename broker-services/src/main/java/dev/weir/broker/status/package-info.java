@@ -4,8 +4,8 @@
 /// [ClusterStatusCollector] merges the reports, and [ClusterStatusService] runs queries on the
 /// result.
 ///
-/// Reports are requested on demand; only small probes ([NodeMonitor], [PeerMonitor]) run
-/// continuously. This package must not depend on a wire protocol.
+/// Reports are requested on demand; only small probes ([NodeSymptomSampler],
+/// [PeerReachabilityMonitor]) run continuously. This package must not depend on a wire protocol.
 @NullMarked
 package dev.weir.broker.status;
 

@@ -21,7 +21,7 @@ import dev.weir.metadata.record.TopicDeleted;
 import dev.weir.replica.Partition;
 import dev.weir.replica.core.Durability;
 import dev.weir.replica.storage.PartitionRegistry;
-import dev.weir.replica.storage.ReplicaChange;
+import dev.weir.replica.storage.ReplicaAssignmentChange;
 
 import org.junit.jupiter.api.Test;
 
@@ -42,7 +42,7 @@ class ReplicaAssignmentApplierTest {
     private static final int NODE = 1;
     private static final long REGISTRATION = 10;
 
-    private final List<List<ReplicaChange>> applied = new ArrayList<>();
+    private final List<List<ReplicaAssignmentChange>> applied = new ArrayList<>();
     private final List<Long> appliedOffsets = new ArrayList<>();
     private final ReplicaAssignmentApplier applier =
             new ReplicaAssignmentApplier(
@@ -57,7 +57,7 @@ class ReplicaAssignmentApplierTest {
         applier.apply(image(10, topic(TOPIC, NODE), topic(OTHER, 2)));
 
         assertThat(applied).hasSize(1);
-        var change = (ReplicaChange.Assigned) applied.getFirst().getFirst();
+        var change = (ReplicaAssignmentChange.Assigned) applied.getFirst().getFirst();
         assertThat(applied.getFirst()).hasSize(1);
         assertThat(change.id()).isEqualTo(new TopicIdPartition(TOPIC, 0));
         assertThat(change.assignment().leaderId()).isEqualTo(NODE);
@@ -82,7 +82,8 @@ class ReplicaAssignmentApplierTest {
         applier.apply(at(11, before.with(List.of(new TopicDeleted(TOPIC)))));
 
         assertThat(applied.getLast())
-                .containsExactly(new ReplicaChange.Removed(new TopicIdPartition(TOPIC, 0)));
+                .containsExactly(
+                        new ReplicaAssignmentChange.Removed(new TopicIdPartition(TOPIC, 0)));
     }
 
     @Test
@@ -95,7 +96,7 @@ class ReplicaAssignmentApplierTest {
                 at(11, before.with(List.of(new ConfigSet(scope, "durability", "replicated")))));
 
         assertThat(applied.getLast()).hasSize(1);
-        var change = (ReplicaChange.Assigned) applied.getLast().getFirst();
+        var change = (ReplicaAssignmentChange.Assigned) applied.getLast().getFirst();
         assertThat(change.id().topicId()).isEqualTo(OTHER);
         assertThat(change.config().durability()).isEqualTo(Durability.REPLICATED);
         assertThat(change.logConfig().syncPreallocation()).isFalse();
@@ -114,7 +115,7 @@ class ReplicaAssignmentApplierTest {
                 .allSatisfy(
                         change ->
                                 assertThat(
-                                                ((ReplicaChange.Assigned) change)
+                                                ((ReplicaAssignmentChange.Assigned) change)
                                                         .logConfig()
                                                         .segmentBytes())
                                         .isEqualTo(1 << 20));
@@ -139,7 +140,7 @@ class ReplicaAssignmentApplierTest {
         applier.apply(at(11, before.with(List.of(registered(2, 3)))));
 
         assertThat(applied.getLast()).hasSize(1);
-        var change = (ReplicaChange.Assigned) applied.getLast().getFirst();
+        var change = (ReplicaAssignmentChange.Assigned) applied.getLast().getFirst();
         assertThat(change.assignment().replica(2).orElseThrow().incarnation())
                 .isEqualTo(new UUID(5, 3));
     }
@@ -148,11 +149,11 @@ class ReplicaAssignmentApplierTest {
     void marksPeerReplicaEligibleWhenUnfenced() {
         var before = image(10, List.of(registered(1, 1), registered(2, 2)), topic(TOPIC, NODE, 2));
         applier.apply(before);
-        var first = (ReplicaChange.Assigned) applied.getLast().getFirst();
+        var first = (ReplicaAssignmentChange.Assigned) applied.getLast().getFirst();
 
         applier.apply(at(11, before.with(List.of(new BrokerUnfenced(2, 2)))));
 
-        var second = (ReplicaChange.Assigned) applied.getLast().getFirst();
+        var second = (ReplicaAssignmentChange.Assigned) applied.getLast().getFirst();
         assertThat(first.assignment().replica(2).orElseThrow().eligible()).isFalse();
         assertThat(second.assignment().replica(2).orElseThrow().eligible()).isTrue();
     }
@@ -162,11 +163,11 @@ class ReplicaAssignmentApplierTest {
         var before = image(10, List.of(registered(1, 1), registered(2, 2)), topic(TOPIC, NODE, 2));
         var live = before.with(List.of(new BrokerUnfenced(2, 2)));
         applier.apply(at(10, live));
-        var first = (ReplicaChange.Assigned) applied.getLast().getFirst();
+        var first = (ReplicaAssignmentChange.Assigned) applied.getLast().getFirst();
 
         applier.apply(at(11, live.with(List.of(new DirectoryFailed(2, new UUID(9, 2))))));
 
-        var second = (ReplicaChange.Assigned) applied.getLast().getFirst();
+        var second = (ReplicaAssignmentChange.Assigned) applied.getLast().getFirst();
         assertThat(first.assignment().replica(2).orElseThrow().eligible()).isTrue();
         assertThat(second.assignment().replica(2).orElseThrow().eligible()).isFalse();
     }
@@ -245,7 +246,7 @@ class ReplicaAssignmentApplierTest {
         }
 
         @Override
-        public void apply(long metadataOffset, List<ReplicaChange> changes) {
+        public void apply(long metadataOffset, List<ReplicaAssignmentChange> changes) {
             applied.add(changes);
         }
     }

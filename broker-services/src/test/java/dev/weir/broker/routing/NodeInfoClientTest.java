@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.api.v1.GetServerInfoRequest;
 import dev.weir.api.v1.GetServerInfoResponse;
 import dev.weir.api.v1.MetadataServiceGrpc;
-import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.security.Principal;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.common.Endpoint;
@@ -57,7 +57,7 @@ class NodeInfoClientTest {
         try {
             var forwarding =
                     new ForwardingResources(
-                            1, null, _ -> Optional.of(channel), null, new FetchMemory(1));
+                            1, null, _ -> Optional.of(channel), null, new FetchMemoryLimiter(1));
             var responses =
                     new NodeInfoClient(forwarding, NodeInfoClientTest::image, clock)
                             .query(Principal.ANONYMOUS)

@@ -3,7 +3,7 @@
 /// the clean-shutdown marker.
 ///
 /// [CheckpointFile] replaces a file atomically and wraps its content in a [ChecksummedFrame], which
-/// has a checksum and a version. [OffsetCheckpoint] and [RunningMarker] are built on it;
+/// has a checksum and a version. [OffsetCheckpoint] and [ShutdownStateMarker] are built on it;
 /// [LogDirectoryIdentity] and [DiskFailureMarker] are text files. Reads return a result type that
 /// distinguishes missing and corrupt files.
 ///

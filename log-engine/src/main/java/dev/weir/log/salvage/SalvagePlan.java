@@ -35,7 +35,8 @@ public record SalvagePlan(
     /// @param isComplete whether the replica is in the ISR or ELR, so that it had every committed
     ///   record
     /// @param mayRebuild whether the replica has lost data, so that its log is replaced in any case
-    public record Source(int nodeId, boolean isComplete, boolean mayRebuild, SalvageSummary log) {}
+    public record Source(
+            int nodeId, boolean isComplete, boolean mayRebuild, IntactOffsetsSummary log) {}
 
     /// Offsets that are taken from one directory of one node.
     public record SourceRange(OffsetRange range, int nodeId, String directory) {}

@@ -18,10 +18,10 @@ public final class SalvageableLog {
 
     private final PartitionFiles files;
     private final List<SalvageableSegment> segments;
-    private final SalvageSummary summary;
+    private final IntactOffsetsSummary summary;
 
     private SalvageableLog(
-            PartitionFiles files, List<SalvageableSegment> segments, SalvageSummary summary) {
+            PartitionFiles files, List<SalvageableSegment> segments, IntactOffsetsSummary summary) {
         this.files = files;
         this.segments = segments;
         this.summary = summary;
@@ -57,7 +57,7 @@ public final class SalvageableLog {
         }
         int scannedEpoch = epochs.latestEpoch().orElse(-1);
         var summary =
-                new SalvageSummary(
+                new IntactOffsetsSummary(
                         String.valueOf(files.directory().getFileName()),
                         files.readLogStart().orElse(0),
                         knownEnd,
@@ -69,7 +69,7 @@ public final class SalvageableLog {
     }
 
     /// Returns the result of the scan.
-    public SalvageSummary summary() {
+    public IntactOffsetsSummary summary() {
         return summary;
     }
 

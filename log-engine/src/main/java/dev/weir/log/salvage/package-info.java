@@ -3,9 +3,9 @@
 /// Rebuilds a partition's log whose files are missing or corrupt from the records that are still
 /// intact (ADR 0026).
 ///
-/// [SalvageableLog] scans one replica's files and produces a [SalvageSummary]. [SalvagePlan]
-/// combines the summaries of all replicas, and [LogRebuilder] executes the plan. [SegmentRestorer]
-/// restores a deleted segment from its open file descriptor.
+/// [SalvageableLog] scans one replica's files and produces a [IntactOffsetsSummary]. [SalvagePlan]
+/// combines the summaries of all replicas, and [LogRebuilder] executes the plan.
+/// [DeletedSegmentRestorer] restores a deleted segment from its open file descriptor.
 @NullMarked
 package dev.weir.log.salvage;
 

@@ -33,7 +33,7 @@ final class ChecksumRebuilder {
     /// @param part the range between two consecutive index entries
     /// @param copy the intact batches of that range
     /// @return empty if a later range is also corrupt and must be repaired first
-    Optional<IndexSnapshot> rebuildFrom(SegmentRange part, ByteBuffer copy) {
+    Optional<IndexSnapshot> rebuildFrom(ChecksummedBatchRange part, ByteBuffer copy) {
         var entries = old.entries();
         var rebuilt = new ArrayList<Entry>();
         var first = entries.indexAt(part.from().position()) + 1;
@@ -47,7 +47,7 @@ final class ChecksumRebuilder {
             if (computed.equals(stored)) {
                 return Optional.of(withRest(rebuilt, next));
             }
-            var original = new SegmentRange(entries.get(next - 1), stored);
+            var original = new ChecksummedBatchRange(entries.get(next - 1), stored);
             if (next > first && !original.hasIntactHeaders(bytes)) {
                 return Optional.empty();
             }

@@ -356,13 +356,13 @@ public final class LogSegment {
     /// @param copy the intact batches of that range
     /// @return `false` if the segment is active, was truncated concurrently, or has more corruption
     ///   after the range
-    public boolean rebuildChecksums(SegmentRange part, ByteBuffer copy) {
+    public boolean rebuildChecksums(ChecksummedBatchRange part, ByteBuffer copy) {
         endLock.lock();
         try {
             var current = sealedIndex;
             if (!sealed
                     || current == null
-                    || !SegmentRange.covering(
+                    || !ChecksummedBatchRange.covering(
                                     current, part.from().position(), part.from().position() + 1)
                             .equals(part)) {
                 return false;

@@ -193,7 +193,7 @@ public final class SegmentReader {
         var extent = findExtent(headers, segment, end, request);
         var walkedFrom = snapshot.entries().floorOffset(request.offset()).position();
         var readTo = Math.max(walkedFrom + 1, extent.position() + extent.bytes());
-        var range = SegmentRange.covering(snapshot, walkedFrom, readTo);
+        var range = ChecksummedBatchRange.covering(snapshot, walkedFrom, readTo);
         var buffer = context.buffers().acquire(range.sizeBytes());
         var keep = false;
         try {
@@ -240,7 +240,7 @@ public final class SegmentReader {
     private static Extent verifiedPrefix(
             LogSegment segment,
             LogSegment.IndexSnapshot snapshot,
-            SegmentRange range,
+            ChecksummedBatchRange range,
             Extent extent,
             ByteBuffer bytes) {
         var from = range.from().position();
@@ -266,11 +266,11 @@ public final class SegmentReader {
 
     /// Returns the position in the segment up to which the batch headers match the index.
     private static int verifiedHeadersEnd(
-            LogSegment.IndexSnapshot snapshot, SegmentRange range, ByteBuffer bytes) {
+            LogSegment.IndexSnapshot snapshot, ChecksummedBatchRange range, ByteBuffer bytes) {
         var from = range.from().position();
         var at = from;
         while (at < range.to().position()) {
-            var one = SegmentRange.covering(snapshot, at, at + 1);
+            var one = ChecksummedBatchRange.covering(snapshot, at, at + 1);
             if (!one.hasIntactHeaders(bytes.slice(at - from, one.sizeBytes()))) {
                 return at;
             }
@@ -421,7 +421,7 @@ public final class SegmentReader {
     public static boolean hasIntactHeadersAt(
             SegmentContext context, LogSegment segment, long offset) {
         int position = segment.index().view().floorOffset(offset).position();
-        var range = SegmentRange.covering(segment, position, position + 1).orElse(null);
+        var range = ChecksummedBatchRange.covering(segment, position, position + 1).orElse(null);
         if (range == null) {
             return true;
         }

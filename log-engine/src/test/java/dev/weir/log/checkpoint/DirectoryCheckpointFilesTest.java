@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogException;
-import dev.weir.log.checkpoint.RunningMarker.PreviousShutdown;
+import dev.weir.log.checkpoint.ShutdownStateMarker.PreviousShutdown;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 
@@ -153,7 +153,7 @@ class DirectoryCheckpointFilesTest {
         assertThat(marker(BOOT).previousShutdown()).isEqualTo(PreviousShutdown.PROCESS_CRASH);
         assertThat(marker(BOOT).read())
                 .hasValue(
-                        new RunningMarker.Marker(
+                        new ShutdownStateMarker.Marker(
                                 INCARNATION, DIRECTORY, BOOT, false, Optional.of(List.of())));
     }
 
@@ -205,7 +205,7 @@ class DirectoryCheckpointFilesTest {
 
         marker(BOOT).markClean(INCARNATION);
         assertThat(marker(BOOT).markStarted(new UUID(3, 4))).hasSize(2);
-        try (var file = disk.open(HOME.resolve(RunningMarker.FILE))) {
+        try (var file = disk.open(HOME.resolve(ShutdownStateMarker.FILE))) {
             file.write(20, ByteBuffer.wrap(new byte[] {99}));
         }
         assertThat(marker(BOOT).markStarted(INCARNATION)).isEmpty();
@@ -219,7 +219,7 @@ class DirectoryCheckpointFilesTest {
         var payload = ByteBuffer.allocate(35 + boot.length);
         payload.putLong(3).putLong(3).putLong(2).putLong(2).put((byte) 1);
         payload.putShort((short) boot.length).put(boot);
-        new CheckpointFile(disk, HOME, RunningMarker.FILE, "RUNM", 1).write(payload.array());
+        new CheckpointFile(disk, HOME, ShutdownStateMarker.FILE, "RUNM", 1).write(payload.array());
 
         assertThat(marker(BOOT).previousShutdown()).isEqualTo(PreviousShutdown.CLEAN);
         assertThat(marker(BOOT).markStarted(new UUID(3, 4)))
@@ -240,10 +240,10 @@ class DirectoryCheckpointFilesTest {
     @Test
     void foreignOrCorruptMarkerMeansMachineCrash() {
         marker(BOOT).markClean(INCARNATION);
-        var other = new RunningMarker(disk, HOME, new UUID(2, 3), BOOT);
+        var other = new ShutdownStateMarker(disk, HOME, new UUID(2, 3), BOOT);
         assertThat(other.previousShutdown()).isEqualTo(PreviousShutdown.MACHINE_CRASH);
 
-        try (var file = disk.open(HOME.resolve(RunningMarker.FILE))) {
+        try (var file = disk.open(HOME.resolve(ShutdownStateMarker.FILE))) {
             file.write(20, ByteBuffer.wrap(new byte[] {99}));
         }
         assertThat(marker(BOOT).previousShutdown()).isEqualTo(PreviousShutdown.MACHINE_CRASH);
@@ -260,7 +260,7 @@ class DirectoryCheckpointFilesTest {
         assertThat(BootId.readFrom(file)).isEqualTo(new BootId("abc"));
     }
 
-    private RunningMarker marker(BootId bootId) {
-        return new RunningMarker(disk, HOME, DIRECTORY, bootId);
+    private ShutdownStateMarker marker(BootId bootId) {
+        return new ShutdownStateMarker(disk, HOME, DIRECTORY, bootId);
     }
 }

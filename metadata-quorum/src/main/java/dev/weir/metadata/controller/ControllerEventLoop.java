@@ -66,7 +66,7 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
     private final ActiveController controller;
     private final int nodeId;
     private final long tickMs;
-    private final BrokerProbe probe;
+    private final BrokerPortProbe probe;
     private final HaltCallback halt;
     private final PendingCommands pendingCommands = new PendingCommands();
     private final HeartbeatStreamRegistry sessions =
@@ -74,7 +74,7 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
     private final Thread thread;
 
     private @Nullable MetadataLog log;
-    private @Nullable VoterSet voters;
+    private @Nullable VoterReconfigurer voters;
 
     /// The offset of the newest image passed to the controller.
     private volatile long offset;
@@ -99,7 +99,7 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
     public ControllerEventLoop(
             ControllerSettings settings,
             ConfigValidator configValidator,
-            BrokerProbe probe,
+            BrokerPortProbe probe,
             HaltCallback halt,
             int nodeId) {
         this.controller = new ActiveController(settings, configValidator);
@@ -120,7 +120,7 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
     ///
     /// @param metadataLog the log to which batches are proposed
     /// @param voterSet changes the quorum's voters; `null` if they never change
-    public void start(MetadataLog metadataLog, @Nullable VoterSet voterSet) {
+    public void start(MetadataLog metadataLog, @Nullable VoterReconfigurer voterSet) {
         log = metadataLog;
         voters = voterSet;
         thread.start();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
-import dev.weir.metadata.controller.BrokerProbe;
+import dev.weir.metadata.controller.BrokerPortProbe;
 
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -32,13 +32,13 @@ final class LeaderFailureDetector {
     private static final long CANDIDATE_INTERVAL_MS = 750;
 
     private final RatisMetadataLog log;
-    private final BrokerProbe probe;
+    private final BrokerPortProbe probe;
 
     /// The leaders that are being probed or replaced.
     private final Set<RaftPeerId> suspected = ConcurrentHashMap.newKeySet();
 
     /// Creates a detector whose `probe` may block until its result is certain.
-    LeaderFailureDetector(RatisMetadataLog log, BrokerProbe probe) {
+    LeaderFailureDetector(RatisMetadataLog log, BrokerPortProbe probe) {
         this.log = log;
         this.probe = probe;
     }

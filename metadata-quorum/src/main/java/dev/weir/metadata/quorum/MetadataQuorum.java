@@ -7,8 +7,8 @@ import dev.weir.metadata.controller.ControllerEventLoop;
 import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.IdentityProbe;
 import dev.weir.metadata.controller.RejectedRegistration;
-import dev.weir.metadata.controller.RetryingBrokerProbe;
-import dev.weir.metadata.controller.TcpBrokerProbe;
+import dev.weir.metadata.controller.RetryingBrokerPortProbe;
+import dev.weir.metadata.controller.TcpBrokerPortProbe;
 import dev.weir.metadata.controller.core.ConfigValidator;
 import dev.weir.metadata.history.FileMetadataHistory;
 import dev.weir.metadata.history.HistoryRetention;
@@ -18,7 +18,7 @@ import dev.weir.metadata.identity.MetadataDirectory;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.log.MetadataLog;
 import dev.weir.metadata.quorum.peer.VoterAdmissionGate;
-import dev.weir.metadata.quorum.peer.VoterStateFile;
+import dev.weir.metadata.quorum.peer.VoterIntegrityFile;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.metadata.watch.ImagePublisher;
 import dev.weir.metadata.watch.ImageSubscription;
@@ -52,7 +52,7 @@ public final class MetadataQuorum implements AutoCloseable {
     private final ControllerEventLoop controller;
     private final VoterAdmissionGate gate;
     private final RatisMetadataLog log;
-    private final QuorumHealthMonitor monitor;
+    private final QuorumMemberWatchdog monitor;
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
     private MetadataQuorum(
@@ -84,7 +84,7 @@ public final class MetadataQuorum implements AutoCloseable {
                 new ControllerEventLoop(
                         tuning.controller(),
                         configValidator,
-                        new RetryingBrokerProbe(new TcpBrokerProbe()),
+                        new RetryingBrokerPortProbe(new TcpBrokerPortProbe()),
                         halt,
                         config.nodeId());
         // Read before the log starts, because entries applied afterwards could exceed the log end
@@ -114,8 +114,8 @@ public final class MetadataQuorum implements AutoCloseable {
             history.close();
             throw e;
         }
-        controller.start(log, new RatisVoterSet(log, tuning.maxElectionTimeoutMs()));
-        monitor = QuorumHealthMonitor.start(log, reserve, tuning.snapshots().intervalMs(), halt);
+        controller.start(log, new RatisVoterReconfigurer(log, tuning.maxElectionTimeoutMs()));
+        monitor = QuorumMemberWatchdog.start(log, reserve, tuning.snapshots().intervalMs(), halt);
         watchForDuplicate(config);
     }
 
@@ -190,7 +190,7 @@ public final class MetadataQuorum implements AutoCloseable {
     public static void discardLog(Path directory, int nodeId, String name, Runnable beforeMove) {
         try (var held = MetadataDirectory.open(directory, nodeId, null)) {
             beforeMove.run();
-            var state = new VoterStateFile(directory);
+            var state = new VoterIntegrityFile(directory);
             state.write(state.read().withoutLog());
             RaftGroupDirectory.moveLog(held, directory.resolve(name));
             RaftGroupDirectory.format(directory, held.identity());

@@ -3,8 +3,8 @@ package dev.weir.metadata.quorum;
 
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.QuorumException;
-import dev.weir.metadata.controller.RetryingBrokerProbe;
-import dev.weir.metadata.controller.TcpBrokerProbe;
+import dev.weir.metadata.controller.RetryingBrokerPortProbe;
+import dev.weir.metadata.controller.TcpBrokerPortProbe;
 import dev.weir.metadata.identity.DirectoryIdentity;
 import dev.weir.metadata.identity.MetadataDirectory;
 import dev.weir.metadata.log.MetadataLog;
@@ -127,7 +127,8 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
 
             var log = new RatisMetadataLog(server, stateMachine, groupId, port);
             var failureDetector =
-                    new LeaderFailureDetector(log, new RetryingBrokerProbe(new TcpBrokerProbe()));
+                    new LeaderFailureDetector(
+                            log, new RetryingBrokerPortProbe(new TcpBrokerPortProbe()));
             interceptor.setLinkBrokenListener(failureDetector::onLinkBroken);
             gate.open(log.division);
             return log;

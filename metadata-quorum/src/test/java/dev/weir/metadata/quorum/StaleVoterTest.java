@@ -3,7 +3,7 @@ package dev.weir.metadata.quorum;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.metadata.quorum.peer.VoterStateFile;
+import dev.weir.metadata.quorum.peer.VoterIntegrityFile;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 
@@ -56,7 +56,7 @@ class StaleVoterTest {
         assertThat(behind.leaderHint()).isEmpty();
 
         // The voter is still marked stale after a restart.
-        var file = new VoterStateFile(cluster.directory(1));
+        var file = new VoterIntegrityFile(cluster.directory(1));
         QuorumAwait.until("the stale flag is persisted", () -> file.read().isStale());
         cluster.stop(1);
         var restarted = cluster.start(1).quorum();
@@ -164,7 +164,7 @@ class StaleVoterTest {
         QuorumAwait.until(
                 "node 2 has diverged from both other voters",
                 () -> diverged.quorum().divergences().size() == 2);
-        var file = new VoterStateFile(cluster.directory(1));
+        var file = new VoterIntegrityFile(cluster.directory(1));
         QuorumAwait.until(
                 "node 1 has persisted the divergence", () -> !file.read().divergences().isEmpty());
         QuorumAwait.until(
@@ -246,10 +246,10 @@ class StaleVoterTest {
     private Path backUpAndRestart(int nodeId) {
         cluster.stop(nodeId);
         var backup = backUp(nodeId);
-        var known = new VoterStateFile(backup).read().starts();
+        var known = new VoterIntegrityFile(backup).read().starts();
         var name = cluster.start(nodeId).quorum().identity().peerId();
         for (int other : cluster.running().keySet()) {
-            var file = new VoterStateFile(cluster.directory(other));
+            var file = new VoterIntegrityFile(cluster.directory(other));
             QuorumAwait.until(
                     "node " + other + " has persisted the new start",
                     () ->

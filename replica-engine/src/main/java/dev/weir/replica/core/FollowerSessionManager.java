@@ -195,18 +195,18 @@ final class FollowerSessionManager {
         var log = context.log();
         var session = open.session();
         var logEnd = context.ends().appended();
-        switch (LogComparison.of(log, logEnd, open.fetchOffset(), open.lastEpoch())) {
-            case LogComparison.Matching _ -> {
+        switch (LogDivergenceResult.of(log, logEnd, open.fetchOffset(), open.lastEpoch())) {
+            case LogDivergenceResult.Matching _ -> {
                 follower.accept(context.nowMs());
                 context.emit(
                         new ReplicaEffect.StartPush(
                                 follower.nodeId(), session, open.lane(), open.fetchOffset()));
             }
-            case LogComparison.Diverged(int epoch, long endOffset) -> {
+            case LogDivergenceResult.Diverged(int epoch, long endOffset) -> {
                 recordMissingCommitted(follower, open, endOffset);
                 send(follower, new ReplicaMessage.Diverged(session, leaderEpoch, epoch, endOffset));
             }
-            case LogComparison.ResetRequired _ -> {
+            case LogDivergenceResult.ResetRequired _ -> {
                 var point = log.resetPoint();
                 recordMissingCommitted(follower, open, point.logStart());
                 send(

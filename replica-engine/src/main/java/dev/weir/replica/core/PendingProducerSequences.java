@@ -23,10 +23,10 @@ final class PendingProducerSequences {
 
     private record Producer(short epoch, List<PendingBatch> batches) {}
 
-    private final ProducerStateQuery log;
+    private final ProducerStateView log;
     private final HashMap<Long, Producer> producers = new HashMap<>(2);
 
-    PendingProducerSequences(ProducerStateQuery log) {
+    PendingProducerSequences(ProducerStateView log) {
         this.log = log;
     }
 

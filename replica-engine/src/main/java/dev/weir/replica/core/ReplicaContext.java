@@ -11,7 +11,7 @@ import java.util.List;
 final class ReplicaContext {
 
     private final ReplicaIdentity identity;
-    private final LogQuery log;
+    private final ReplicaLogView log;
     private final ReplicaLimits limits;
     private final LogEndOffsets ends;
     private final HighWatermark highWatermark;
@@ -26,7 +26,10 @@ final class ReplicaContext {
     private boolean isDiskFull;
 
     ReplicaContext(
-            ReplicaIdentity identity, RecoveredLogState state, LogQuery log, ReplicaLimits limits) {
+            ReplicaIdentity identity,
+            RecoveredLogState state,
+            ReplicaLogView log,
+            ReplicaLimits limits) {
         this.identity = identity;
         this.log = log;
         this.limits = limits;
@@ -69,7 +72,7 @@ final class ReplicaContext {
         return identity.nodeId();
     }
 
-    LogQuery log() {
+    ReplicaLogView log() {
         return log;
     }
 

@@ -58,7 +58,10 @@ public final class ReplicaStateMachine {
     /// @param log the state of the log after recovery
     /// @param query a live view of the log, including all appended batches
     public ReplicaStateMachine(
-            ReplicaIdentity identity, RecoveredLogState log, LogQuery query, ReplicaLimits limits) {
+            ReplicaIdentity identity,
+            RecoveredLogState log,
+            ReplicaLogView query,
+            ReplicaLimits limits) {
         this.context = new ReplicaContext(identity, log, query, limits);
         this.ends = context.ends();
         this.committed = context.committed();
@@ -119,8 +122,8 @@ public final class ReplicaStateMachine {
     /// Returns a diagnostic report of the current state.
     ///
     /// @param nowMs the monotonic time, as in [#step]
-    public ReplicaReport report(long nowMs) {
-        return new ReplicaReport(
+    public ReplicaDiagnostics report(long nowMs) {
+        return new ReplicaDiagnostics(
                 role,
                 view().startOffset(context.log().logStartOffset()),
                 context.highWatermark().offset(),

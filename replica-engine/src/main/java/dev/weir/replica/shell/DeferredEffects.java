@@ -2,7 +2,7 @@
 package dev.weir.replica.shell;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.PartitionPorts;
+import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.core.ReplicaEffect;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicaStateSnapshot;
@@ -19,11 +19,11 @@ import java.util.ArrayDeque;
 final class DeferredEffects {
 
     private final TopicIdPartition partition;
-    private final PartitionPorts ports;
+    private final PartitionDependencies ports;
     private final ArrayDeque<ReplicaEffect> effects = new ArrayDeque<>(1);
     private @Nullable PartitionReader reader;
 
-    DeferredEffects(TopicIdPartition partition, PartitionPorts ports) {
+    DeferredEffects(TopicIdPartition partition, PartitionDependencies ports) {
         this.partition = partition;
         this.ports = ports;
     }

@@ -49,7 +49,7 @@ final class FollowerPushStream {
     private final PartitionContext context;
     private final ReplicaEffect.StartPush target;
     private final int leaderEpoch;
-    private final Consumer<PartitionTask> mailbox;
+    private final Consumer<PartitionMailboxMessage> mailbox;
 
     private final ArrayDeque<UnackedPush> unacked = new ArrayDeque<>();
     private long unackedBytes;
@@ -90,7 +90,7 @@ final class FollowerPushStream {
             PartitionContext context,
             ReplicaEffect.StartPush target,
             int leaderEpoch,
-            Consumer<PartitionTask> mailbox) {
+            Consumer<PartitionMailboxMessage> mailbox) {
         this.log = log;
         this.context = context;
         this.target = target;
@@ -181,7 +181,7 @@ final class FollowerPushStream {
     }
 
     private void post(boolean linkWritable) {
-        mailbox.accept(new PartitionTask.PushResumed(this, linkWritable));
+        mailbox.accept(new PartitionMailboxMessage.PushResumed(this, linkWritable));
     }
 
     /// Pushes the next batches and returns whether any were sent.
@@ -223,12 +223,12 @@ final class FollowerPushStream {
                     .readers()
                     .execute(
                             () -> {
-                                PartitionTask done;
+                                PartitionMailboxMessage done;
                                 try {
                                     var read = log.read(from, PUSH_BYTES, log.logEndOffset(), true);
-                                    done = new PartitionTask.PushReadDone(this, read);
+                                    done = new PartitionMailboxMessage.PushReadDone(this, read);
                                 } catch (RuntimeException e) {
-                                    done = new PartitionTask.PushReadFailed(this, e);
+                                    done = new PartitionMailboxMessage.PushReadFailed(this, e);
                                 }
                                 mailbox.accept(done);
                             });
@@ -315,7 +315,7 @@ final class FollowerPushStream {
     private void fail() {
         if (!stopped) {
             stopped = true;
-            mailbox.accept(new PartitionTask.PushEnded(this));
+            mailbox.accept(new PartitionMailboxMessage.PushEnded(this));
         }
     }
 }

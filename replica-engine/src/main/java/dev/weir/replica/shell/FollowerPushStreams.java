@@ -17,11 +17,11 @@ final class FollowerPushStreams {
 
     private final PartitionLog log;
     private final PartitionContext context;
-    private final Consumer<PartitionTask> mailbox;
+    private final Consumer<PartitionMailboxMessage> mailbox;
     private final TreeMap<Integer, FollowerPushStream> streams = new TreeMap<>();
 
     FollowerPushStreams(
-            PartitionLog log, PartitionContext context, Consumer<PartitionTask> mailbox) {
+            PartitionLog log, PartitionContext context, Consumer<PartitionMailboxMessage> mailbox) {
         this.log = log;
         this.context = context;
         this.mailbox = mailbox;

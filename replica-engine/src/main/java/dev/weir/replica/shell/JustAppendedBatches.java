@@ -20,7 +20,7 @@ import java.util.function.LongConsumer;
 /// @param baseOffset the log end offset before the append
 /// @param endOffset the log end offset after the append
 /// @param bytes whole batches as stored in the log, with their offsets and leader epoch set
-/// @param onBytesHeld the memory accounting callback of [dev.weir.replica.PartitionPorts]
+/// @param onBytesHeld the memory accounting callback of [dev.weir.replica.PartitionDependencies]
 /// @param references the number of pushes that reference the buffer
 record JustAppendedBatches(
         long baseOffset,

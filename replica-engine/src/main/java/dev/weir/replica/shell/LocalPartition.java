@@ -6,7 +6,7 @@ import dev.weir.log.LogConfig;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.producer.ActiveProducer;
-import dev.weir.log.recovery.LogScrub;
+import dev.weir.log.recovery.PartitionLogScrubber;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.mailbox.Mailbox;
 import dev.weir.record.BatchValidationResult;
@@ -24,16 +24,16 @@ import dev.weir.replica.ProduceListener;
 import dev.weir.replica.ProduceParams;
 import dev.weir.replica.core.AlterIsrOutcome;
 import dev.weir.replica.core.BatchSummary;
-import dev.weir.replica.core.FlushWaiters;
+import dev.weir.replica.core.LookupsAwaitingFlush;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.RecoveredLogState;
+import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.core.ReplicaEvent;
 import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.core.ReplicaReport;
 import dev.weir.replica.core.ReplicaRole;
 import dev.weir.replica.core.ReplicaStateMachine;
 import dev.weir.replica.core.ReplicaStateSnapshot;
@@ -63,7 +63,7 @@ public final class LocalPartition implements Partition {
     private final PartitionLog log;
     private final PartitionContext services;
     private final PartitionEventProcessor processor;
-    private final Mailbox<PartitionTask> mailbox;
+    private final Mailbox<PartitionMailboxMessage> mailbox;
     private final PartitionReader reader;
 
     /// The limit from the newest metadata. It is kept here because batches are validated before
@@ -92,7 +92,7 @@ public final class LocalPartition implements Partition {
                         highWatermark);
         var replica =
                 new ReplicaStateMachine(
-                        services.identity(), state, new PartitionLogQuery(log), services.limits());
+                        services.identity(), state, new PartitionLogView(log), services.limits());
         this.processor = new PartitionEventProcessor(log, replica, services);
         this.mailbox =
                 new Mailbox<>(
@@ -208,7 +208,7 @@ public final class LocalPartition implements Partition {
                         command.keepsOffsets()
                                 ? OptionalLong.of(batch.baseOffset())
                                 : OptionalLong.empty());
-        if (!mailbox.offerInline(new PartitionTask.Step(event))) {
+        if (!mailbox.offerInline(new PartitionMailboxMessage.Step(event))) {
             queued.complete(new ProduceOutcome.Overloaded("partition queue"));
         }
     }
@@ -223,7 +223,7 @@ public final class LocalPartition implements Partition {
     private boolean park(QueuedFetch fetch) {
         var command = fetch.command();
         return mailbox.offerInline(
-                new PartitionTask.Step(
+                new PartitionMailboxMessage.Step(
                         new ReplicaEvent.ParkFetch(
                                 fetch,
                                 command.offset(),
@@ -232,7 +232,7 @@ public final class LocalPartition implements Partition {
     }
 
     private void unpark(QueuedFetch fetch) {
-        mailbox.post(new PartitionTask.Step(new ReplicaEvent.UnparkFetch(fetch)));
+        mailbox.post(new PartitionMailboxMessage.Step(new ReplicaEvent.UnparkFetch(fetch)));
     }
 
     @Override
@@ -244,27 +244,29 @@ public final class LocalPartition implements Partition {
                 !(query instanceof OffsetQuery.Earliest || query instanceof OffsetQuery.EndOfEpoch);
         boolean isDelayed =
                 dependsOnHighWatermark
-                        && FlushWaiters.isFlushPending(view)
+                        && LookupsAwaitingFlush.isFlushPending(view)
                         && mailbox.offerInline(
-                                new PartitionTask.AwaitFlush(view.logEndOffset(), lookup));
+                                new PartitionMailboxMessage.AwaitFlush(
+                                        view.logEndOffset(), lookup));
         if (!isDelayed) {
             lookup.run();
         }
     }
 
     @Override
-    public CompletableFuture<ReplicaReport> report() {
-        var result = new CompletableFuture<ReplicaReport>();
-        return submitQuery(new PartitionTask.QueryReport(result), result);
+    public CompletableFuture<ReplicaDiagnostics> report() {
+        var result = new CompletableFuture<ReplicaDiagnostics>();
+        return submitQuery(new PartitionMailboxMessage.QueryReport(result), result);
     }
 
     @Override
     public CompletableFuture<List<ActiveProducer>> producers() {
         var result = new CompletableFuture<List<ActiveProducer>>();
-        return submitQuery(new PartitionTask.QueryProducers(result), result);
+        return submitQuery(new PartitionMailboxMessage.QueryProducers(result), result);
     }
 
-    private <T> CompletableFuture<T> submitQuery(PartitionTask query, CompletableFuture<T> result) {
+    private <T> CompletableFuture<T> submitQuery(
+            PartitionMailboxMessage query, CompletableFuture<T> result) {
         return mailbox.offer(query)
                 ? result
                 : CompletableFuture.failedFuture(
@@ -370,12 +372,12 @@ public final class LocalPartition implements Partition {
         mailbox.postInline(imageTask(assignment, config, logConfig), publish);
     }
 
-    private PartitionTask imageTask(
+    private PartitionMailboxMessage imageTask(
             PartitionAssignment assignment, PartitionConfig config, LogConfig logConfig) {
         maxBatchBytes = Math.min(services.maxBatchBytes(), config.maxBatchBytes());
         compaction = logConfig.compaction();
         this.config = config;
-        return new PartitionTask.ApplyImage(
+        return new PartitionMailboxMessage.ApplyImage(
                 logConfig, new ReplicaEvent.ImageChanged(assignment, config));
     }
 
@@ -388,14 +390,14 @@ public final class LocalPartition implements Partition {
     /// second, because ticks enforce deadlines and flush topics with durability `replicated`.
     public void tick() {
         if (processor.tryScheduleTick()) {
-            mailbox.post(new PartitionTask.Step(new ReplicaEvent.Tick()));
+            mailbox.post(new PartitionMailboxMessage.Step(new ReplicaEvent.Tick()));
         }
     }
 
     /// Queues a run of retention and compaction. Must be called periodically.
     public void clean() {
         if (log.logEndOffset() > 0) {
-            mailbox.post(new PartitionTask.Clean());
+            mailbox.post(new PartitionMailboxMessage.Clean());
         }
     }
 
@@ -423,7 +425,7 @@ public final class LocalPartition implements Partition {
                             fromNode,
                             lane);
         }
-        var event = new PartitionTask.Step(new ReplicaEvent.Received(fromNode, message));
+        var event = new PartitionMailboxMessage.Step(new ReplicaEvent.Received(fromNode, message));
         if (isValid && mailbox.offerInline(event)) {
             return;
         }
@@ -438,23 +440,25 @@ public final class LocalPartition implements Partition {
 
     /// Reports that the stream of a lane to or from a node has failed.
     public void onLinkBroken(int node, ReplicationLane lane) {
-        mailbox.post(new PartitionTask.Step(new ReplicaEvent.LinkBroken(node, lane)));
+        mailbox.post(new PartitionMailboxMessage.Step(new ReplicaEvent.LinkBroken(node, lane)));
     }
 
     /// Reports a [ReplicaEvent.SlowTransfer].
     public void onSlowTransfer(int node, ReplicationLane lane) {
-        mailbox.post(new PartitionTask.Step(new ReplicaEvent.SlowTransfer(node, lane)));
+        mailbox.post(new PartitionMailboxMessage.Step(new ReplicaEvent.SlowTransfer(node, lane)));
     }
 
     /// Delivers the controller's response to an ISR proposal.
     public void onIsrResponse(long proposalNumber, AlterIsrOutcome outcome) {
-        mailbox.post(new PartitionTask.Step(new ReplicaEvent.IsrResponse(proposalNumber, outcome)));
+        mailbox.post(
+                new PartitionMailboxMessage.Step(
+                        new ReplicaEvent.IsrResponse(proposalNumber, outcome)));
     }
 
     /// Takes the replica offline after its directory failed. It stops acknowledging writes, but
     /// still serves reads where possible.
     public void onDirectoryFailed(String reason) {
-        mailbox.post(new PartitionTask.Step(new ReplicaEvent.Failed(reason, true)));
+        mailbox.post(new PartitionMailboxMessage.Step(new ReplicaEvent.Failed(reason, true)));
     }
 
     /// Stops accepting produce requests and flushes the log, so that pending requests can complete.
@@ -462,7 +466,7 @@ public final class LocalPartition implements Partition {
     /// @return a future that completes when no produce request is pending
     public CompletableFuture<Void> drain() {
         var drained = processor.drainedFuture();
-        mailbox.post(new PartitionTask.Step(new ReplicaEvent.Drain()));
+        mailbox.post(new PartitionMailboxMessage.Step(new ReplicaEvent.Drain()));
         return drained;
     }
 
@@ -472,7 +476,7 @@ public final class LocalPartition implements Partition {
     ///   that the caller may close it
     public CompletableFuture<Void> close() {
         var idle = processor.idleFuture();
-        mailbox.post(new PartitionTask.Step(new ReplicaEvent.Close()));
+        mailbox.post(new PartitionMailboxMessage.Step(new ReplicaEvent.Close()));
         return idle;
     }
 
@@ -481,11 +485,14 @@ public final class LocalPartition implements Partition {
     ///
     /// @param baseOffset the base offset of the segment
     /// @param throttle called with the number of bytes read; may block
-    public LogScrub.ScanResult scrub(long baseOffset, IntConsumer throttle) {
+    public PartitionLogScrubber.ScanResult scrub(long baseOffset, IntConsumer throttle) {
         var nowMs = services.clocks().wallMs().getAsLong();
         var startOffset = processor.view().startOffset(log.logStartOffset());
         return log.scrub()
-                .scan(baseOffset, new LogScrub.Options(repairSource, throttle, startOffset, nowMs));
+                .scan(
+                        baseOffset,
+                        new PartitionLogScrubber.Options(
+                                repairSource, throttle, startOffset, nowMs));
     }
 
     /// Returns the log, so that the data directory can close it after [#close] or delete it.

@@ -18,7 +18,9 @@ final class LogCleanupCoordinator {
     private final LogCompactor compactor;
 
     LogCleanupCoordinator(
-            PartitionLog log, PartitionExecutors threads, Consumer<PartitionTask> mailbox) {
+            PartitionLog log,
+            PartitionExecutors threads,
+            Consumer<PartitionMailboxMessage> mailbox) {
         retention = new RetentionEnforcer(log, threads.blockingIo(), mailbox);
         compactor = new LogCompactor(log, threads.compactionScheduler(), mailbox);
     }

@@ -28,7 +28,7 @@ final class LogCompactor {
 
     private final PartitionLog log;
     private final CompactionScheduler scheduler;
-    private final Consumer<PartitionTask> mailbox;
+    private final Consumer<PartitionMailboxMessage> mailbox;
 
     private enum State {
         IDLE,
@@ -44,7 +44,10 @@ final class LogCompactor {
     private @Nullable CompactionTask task;
     private boolean isCancelled;
 
-    LogCompactor(PartitionLog log, CompactionScheduler scheduler, Consumer<PartitionTask> mailbox) {
+    LogCompactor(
+            PartitionLog log,
+            CompactionScheduler scheduler,
+            Consumer<PartitionMailboxMessage> mailbox) {
         this.log = log;
         this.scheduler = scheduler;
         this.mailbox = mailbox;
@@ -77,7 +80,7 @@ final class LogCompactor {
         hasSlot =
                 hasSlot
                         || scheduler.tryAcquire(
-                                () -> mailbox.accept(new PartitionTask.CompactionSlot()));
+                                () -> mailbox.accept(new PartitionMailboxMessage.CompactionSlot()));
         state = hasSlot ? State.IDLE : State.QUEUED;
         return hasSlot;
     }
@@ -104,7 +107,7 @@ final class LogCompactor {
                     try {
                         next.run();
                     } finally {
-                        mailbox.accept(new PartitionTask.CompactionStepDone());
+                        mailbox.accept(new PartitionMailboxMessage.CompactionStepDone());
                     }
                 });
     }

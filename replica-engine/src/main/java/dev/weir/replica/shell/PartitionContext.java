@@ -4,7 +4,7 @@ package dev.weir.replica.shell;
 import dev.weir.log.LogException;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.FlushScheduler;
-import dev.weir.replica.PartitionPorts;
+import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.core.ReplicaIdentity;
 import dev.weir.replica.core.ReplicaLimits;
 
@@ -27,7 +27,7 @@ public record PartitionContext(
         ReplicaIdentity identity,
         PartitionExecutors threads,
         FlushScheduler flushScheduler,
-        PartitionPorts ports,
+        PartitionDependencies ports,
         Consumer<LogException> onLogFailure,
         Runnable onCommittedTruncation,
         Clocks clocks,

@@ -8,7 +8,7 @@ import dev.weir.log.LogException;
 import dev.weir.log.PartitionLog;
 import dev.weir.mailbox.Mailbox;
 import dev.weir.mailbox.MailboxHandler;
-import dev.weir.replica.core.FlushWaiters;
+import dev.weir.replica.core.LookupsAwaitingFlush;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.PushedBatches;
 import dev.weir.replica.core.ReplicaEffect;
@@ -41,7 +41,7 @@ import java.util.function.LongSupplier;
 /// A recipient therefore always sees the state that it was notified of.
 ///
 /// Confined to the thread that drains the mailbox. [#view] may be called on any thread.
-final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
+final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMessage> {
 
     private static final Logger LOG = LoggerFactory.getLogger(PartitionEventProcessor.class);
 
@@ -54,7 +54,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
     private final FollowerPushStreams pushStreams;
     private final DeferredEffects deferredEffects;
     private final AppendRejectionTracker appendRejections;
-    private final FlushWaiters<Runnable> flushWaiters = new FlushWaiters<>();
+    private final LookupsAwaitingFlush<Runnable> flushWaiters = new LookupsAwaitingFlush<>();
 
     // These start small, because every partition has them, even an idle one.
     private final ArrayList<QueuedProduce> appends = new ArrayList<>(1);
@@ -74,7 +74,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
     private final CompletableFuture<Void> drained = new CompletableFuture<>();
     private final CompletableFuture<Void> idle = new CompletableFuture<>();
 
-    private @Nullable Mailbox<PartitionTask> ownMailbox;
+    private @Nullable Mailbox<PartitionMailboxMessage> ownMailbox;
 
     private volatile ReplicaStateSnapshot view;
     private volatile boolean wantsTicks;
@@ -101,7 +101,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
 
     /// Sets the mailbox and reader, which themselves depend on this object. Must be called before
     /// the first event.
-    void connect(Mailbox<PartitionTask> mailbox, PartitionReader partitionReader) {
+    void connect(Mailbox<PartitionMailboxMessage> mailbox, PartitionReader partitionReader) {
         ownMailbox = mailbox;
         deferredEffects.connect(partitionReader);
     }
@@ -132,8 +132,8 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
     }
 
     @Override
-    public void onEvent(PartitionTask task) {
-        if (task instanceof PartitionTask.Step(ReplicaEvent.Produce produce)) {
+    public void onEvent(PartitionMailboxMessage task) {
+        if (task instanceof PartitionMailboxMessage.Step(ReplicaEvent.Produce produce)) {
             currentProduce = (QueuedProduce) produce.ticket();
             step(produce);
             currentProduce = null;
@@ -142,10 +142,10 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
         // Any other event must see a log that contains all batches accepted before it.
         writeAppends();
         switch (task) {
-            case PartitionTask.Step(ReplicaEvent event) -> onReplicaEvent(event);
-            case PartitionTask.QueryReport(var result) ->
+            case PartitionMailboxMessage.Step(ReplicaEvent event) -> onReplicaEvent(event);
+            case PartitionMailboxMessage.QueryReport(var result) ->
                     result.complete(replica.report(context.clocks().monotonicMs()));
-            case PartitionTask.QueryProducers(var result) -> {
+            case PartitionMailboxMessage.QueryProducers(var result) -> {
                 if (truncation.isInProgress()) {
                     result.completeExceptionally(
                             new RejectedExecutionException("the log is being truncated"));
@@ -154,48 +154,51 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
                     result.complete(log.producers().active(nowMs));
                 }
             }
-            case PartitionTask.ApplyImage(var config, var image) -> {
+            case PartitionMailboxMessage.ApplyImage(var config, var image) -> {
                 pendingConfig = config;
                 configure();
                 step(image);
             }
-            case PartitionTask.Clean _ -> clean();
-            case PartitionTask.LogStartCheckpointed(var written) -> {
+            case PartitionMailboxMessage.Clean _ -> clean();
+            case PartitionMailboxMessage.LogStartCheckpointed(var written) -> {
                 cleanup.onLogStartCheckpointed(written);
                 resumeCleanup();
             }
-            case PartitionTask.CompactionStepDone _ -> {
+            case PartitionMailboxMessage.CompactionStepDone _ -> {
                 cleanup.onCompactionStepDone();
                 resumeCleanup();
             }
-            case PartitionTask.CompactionSlot _ -> {
+            case PartitionMailboxMessage.CompactionSlot _ -> {
                 cleanup.onCompactionSlot();
                 clean();
                 cleanup.releaseUnusedSlot();
             }
-            case PartitionTask.AwaitFlush(long endOffset, var lookup) -> {
+            case PartitionMailboxMessage.AwaitFlush(long endOffset, var lookup) -> {
                 if (!flushWaiters.tryAdd(lookup, endOffset, context.clocks().monotonicMs())) {
                     resume(lookup);
                 }
             }
-            case PartitionTask.FlushSlot _ -> beginFlush();
-            case PartitionTask.FlushCompleted(FlushTicket ticket) -> {
+            case PartitionMailboxMessage.FlushSlot _ -> beginFlush();
+            case PartitionMailboxMessage.FlushCompleted(FlushTicket ticket) -> {
                 pendingFlushResults.add(ticket);
                 completeFlush();
             }
-            case PartitionTask.TruncationDone(var outcome) -> {
+            case PartitionMailboxMessage.TruncationDone(var outcome) -> {
                 truncation.onCompleted();
                 configure();
                 step(outcome);
                 completeFlush();
                 resumeCleanup();
             }
-            case PartitionTask.TruncationFailed(var failure) -> onTruncationFailed(failure);
-            case PartitionTask.PushResumed(var stream, boolean link) -> stream.resume(link);
-            case PartitionTask.PushReadDone(var stream, var result) -> stream.onRead(view, result);
-            case PartitionTask.PushReadFailed(var stream, var failure) ->
+            case PartitionMailboxMessage.TruncationFailed(var failure) ->
+                    onTruncationFailed(failure);
+            case PartitionMailboxMessage.PushResumed(var stream, boolean link) ->
+                    stream.resume(link);
+            case PartitionMailboxMessage.PushReadDone(var stream, var result) ->
+                    stream.onRead(view, result);
+            case PartitionMailboxMessage.PushReadFailed(var stream, var failure) ->
                     stream.onReadFailed(failure);
-            case PartitionTask.PushEnded(var stream) -> {
+            case PartitionMailboxMessage.PushEnded(var stream) -> {
                 if (pushStreams.remove(stream)) {
                     var start = stream.target();
                     step(new ReplicaEvent.PushFailed(start.follower(), start.session()));
@@ -491,7 +494,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
                                     ? Optional.<FlushTicket>empty()
                                     : log.beginFlush());
         } catch (LogException e) {
-            post(new PartitionTask.Step(toFailedEvent(e)));
+            post(new PartitionMailboxMessage.Step(toFailedEvent(e)));
         }
     }
 
@@ -551,17 +554,17 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionTask> {
         }
     }
 
-    private void post(PartitionTask task) {
+    private void post(PartitionMailboxMessage task) {
         mailbox().post(task);
     }
 
     /// Processes the result on the flush thread, without a handoff, because a producer is waiting
     /// for the acknowledgement.
-    private void onFlushEnded(PartitionTask task) {
+    private void onFlushEnded(PartitionMailboxMessage task) {
         mailbox().postInline(task);
     }
 
-    private Mailbox<PartitionTask> mailbox() {
+    private Mailbox<PartitionMailboxMessage> mailbox() {
         if (ownMailbox == null) {
             throw new IllegalStateException("the mailbox has not been set");
         }

@@ -21,8 +21,8 @@ final class PartitionFlusher implements FlushScheduler.Client {
     }
 
     private final FlushScheduler scheduler;
-    private final Consumer<PartitionTask> mailbox;
-    private final Consumer<PartitionTask> onFlushEnded;
+    private final Consumer<PartitionMailboxMessage> mailbox;
+    private final Consumer<PartitionMailboxMessage> onFlushEnded;
     private State state = State.NONE;
     private boolean isRequested;
 
@@ -31,8 +31,8 @@ final class PartitionFlusher implements FlushScheduler.Client {
     ///   thread
     PartitionFlusher(
             FlushScheduler scheduler,
-            Consumer<PartitionTask> mailbox,
-            Consumer<PartitionTask> onFlushEnded) {
+            Consumer<PartitionMailboxMessage> mailbox,
+            Consumer<PartitionMailboxMessage> onFlushEnded) {
         this.scheduler = scheduler;
         this.mailbox = mailbox;
         this.onFlushEnded = onFlushEnded;
@@ -63,7 +63,7 @@ final class PartitionFlusher implements FlushScheduler.Client {
 
     @Override
     public void onFlushSlot() {
-        mailbox.accept(new PartitionTask.FlushSlot());
+        mailbox.accept(new PartitionMailboxMessage.FlushSlot());
     }
 
     /// Starts a flush with the granted slot, or releases the slot if there is nothing to flush.
@@ -79,7 +79,9 @@ final class PartitionFlusher implements FlushScheduler.Client {
                 state = State.RUNNING;
                 var flush = ticket.get();
                 Runnable onComplete =
-                        () -> onFlushEnded.accept(new PartitionTask.FlushCompleted(flush));
+                        () ->
+                                onFlushEnded.accept(
+                                        new PartitionMailboxMessage.FlushCompleted(flush));
                 if (flush.canGroupFlush()) {
                     scheduler.runInGroup(flush, onComplete);
                 } else {

@@ -3,7 +3,7 @@ package dev.weir.replica.shell;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogSlice;
-import dev.weir.log.recovery.LogScrub;
+import dev.weir.log.recovery.PartitionLogScrubber;
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
 import dev.weir.replica.ReplicaLinks;
@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 /// on this node.
 ///
 /// Thread-safe.
-final class RepairSource implements LogScrub.RepairReader {
+final class RepairSource implements PartitionLogScrubber.RepairReader {
 
     private final TopicIdPartition partition;
     private final ReplicaLinks links;
@@ -90,7 +90,7 @@ final class RepairSource implements LogScrub.RepairReader {
             throw new IllegalStateException(
                     "the replica's response has no valid batch for offset " + offset);
         }
-        return new RemoteLogSlice(batches.slice(0, end), baseOffset, nextOffset);
+        return new PeerReplicaLogSlice(batches.slice(0, end), baseOffset, nextOffset);
     }
 
     /// Blocks until a replica has returned the batches or all have failed.

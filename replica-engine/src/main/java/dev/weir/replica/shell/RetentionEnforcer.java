@@ -24,14 +24,15 @@ final class RetentionEnforcer {
 
     private final PartitionLog log;
     private final Executor executor;
-    private final Consumer<PartitionTask> mailbox;
+    private final Consumer<PartitionMailboxMessage> mailbox;
     private boolean isWriting;
     private boolean isCancelled;
 
     /// A finished checkpoint write whose result has not been applied to the log yet.
     private @Nullable LogStartCheckpoint completedCheckpoint;
 
-    RetentionEnforcer(PartitionLog log, Executor executor, Consumer<PartitionTask> mailbox) {
+    RetentionEnforcer(
+            PartitionLog log, Executor executor, Consumer<PartitionMailboxMessage> mailbox) {
         this.log = log;
         this.executor = executor;
         this.mailbox = mailbox;
@@ -88,7 +89,7 @@ final class RetentionEnforcer {
             log.beginLogStartCheckpoint().ifPresent(this::write);
         }
         if (log.deleteExpiredSegments()) {
-            mailbox.accept(new PartitionTask.Clean());
+            mailbox.accept(new PartitionMailboxMessage.Clean());
         }
     }
 
@@ -97,7 +98,7 @@ final class RetentionEnforcer {
         executor.execute(
                 () -> {
                     start.run();
-                    mailbox.accept(new PartitionTask.LogStartCheckpointed(start));
+                    mailbox.accept(new PartitionMailboxMessage.LogStartCheckpointed(start));
                 });
     }
 }

@@ -33,7 +33,7 @@ final class TruncationTask {
 
     private final PartitionLog log;
     private final Executor executor;
-    private final Consumer<PartitionTask> mailbox;
+    private final Consumer<PartitionMailboxMessage> mailbox;
 
     /// The operation that is running or waiting to be retried.
     private @Nullable Supplier<ReplicaEvent> operation;
@@ -41,7 +41,7 @@ final class TruncationTask {
     private boolean isAwaitingRetry;
     private long retryAtMs;
 
-    TruncationTask(PartitionLog log, Executor executor, Consumer<PartitionTask> mailbox) {
+    TruncationTask(PartitionLog log, Executor executor, Consumer<PartitionMailboxMessage> mailbox) {
         this.log = log;
         this.executor = executor;
         this.mailbox = mailbox;
@@ -110,11 +110,11 @@ final class TruncationTask {
     private void run(Supplier<ReplicaEvent> work) {
         executor.execute(
                 () -> {
-                    PartitionTask completion;
+                    PartitionMailboxMessage completion;
                     try {
-                        completion = new PartitionTask.TruncationDone(work.get());
+                        completion = new PartitionMailboxMessage.TruncationDone(work.get());
                     } catch (RuntimeException e) {
-                        completion = new PartitionTask.TruncationFailed(e);
+                        completion = new PartitionMailboxMessage.TruncationFailed(e);
                     }
                     mailbox.accept(completion);
                 });

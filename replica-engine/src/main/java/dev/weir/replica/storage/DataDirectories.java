@@ -86,14 +86,14 @@ public final class DataDirectories implements AutoCloseable {
     public static DataDirectories open(
             DataDirectoryConfig config,
             List<Path> extraDirs,
-            DirectoryPorts ports,
+            DirectoryDependencies ports,
             DirectoryOpener opener) {
         var partitionDirectories = new ConcurrentHashMap<TopicIdPartition, UUID>();
         var shared = config.withBudgets(config.budgets().dividedAmong(1 + extraDirs.size()));
         var main =
                 opener.open(
                         shared,
-                        new DirectoryPorts(
+                        new DirectoryDependencies(
                                 ports.partitions(),
                                 ports.onFailed(),
                                 partitionDirectories::containsKey),
@@ -109,7 +109,7 @@ public final class DataDirectories implements AutoCloseable {
             var extra =
                     new ExtraDirectoryLoader(
                             shared,
-                            new DirectoryPorts(
+                            new DirectoryDependencies(
                                     ports.partitions(),
                                     onFailed,
                                     partitionDirectories::containsKey),
@@ -213,7 +213,7 @@ public final class DataDirectories implements AutoCloseable {
     }
 
     /// Returns the scrubber of each open directory.
-    public List<LogScrubber> scrubbers() {
+    public List<DirectoryScrubber> scrubbers() {
         return directories.stream().map(DataDirectory::scrubber).toList();
     }
 

@@ -9,12 +9,12 @@ import dev.weir.log.checkpoint.CheckpointFile;
 import dev.weir.log.checkpoint.DiskFailureMarker;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.checkpoint.OffsetCheckpoint;
-import dev.weir.log.checkpoint.RunningMarker;
+import dev.weir.log.checkpoint.ShutdownStateMarker;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.log.disk.ReservedSpaceDisk;
 import dev.weir.log.segment.SegmentFileNames;
-import dev.weir.mailbox.OnDemandTask;
+import dev.weir.mailbox.IdleAwarePeriodicTask;
 import dev.weir.mailbox.PeriodicTask;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.CompactionScheduler;
@@ -84,32 +84,32 @@ public final class DataDirectory implements AutoCloseable {
     private static final Set<String> OWN_FILES =
             Set.of(
                     LogDirectoryIdentity.FILE,
-                    RunningMarker.FILE,
+                    ShutdownStateMarker.FILE,
                     DiskFailureMarker.FILE,
                     DiskFailureMarker.UNVERIFIED_FILE,
                     OffsetCheckpoint.HIGH_WATERMARK_FILE,
                     OffsetCheckpoint.RECOVERY_POINT_FILE,
                     ExtraDirectoriesFile.FILE,
-                    MetadataOrigin.FILE,
+                    MetadataOriginMarker.FILE,
                     CLOCK_CHECKPOINT_FILE);
 
     private final LogDirectory directory;
-    private final RunningMarker marker;
+    private final ShutdownStateMarker marker;
     private final OffsetCheckpoint highWatermarks;
     private final StorageExecutors threads;
-    private final DirectoryPartitions partitions;
+    private final DirectoryPartitionRegistry partitions;
     private final StrayPartitionTracker strays;
-    private final LogScrubber scrubber;
+    private final DirectoryScrubber scrubber;
     private volatile String lastCorruption = "";
     private final CheckpointFile clockCheckpoint;
     private final ClockMonitor clock;
     private final DirectoryStartupState startupState;
-    private final DirectoryPorts ports;
+    private final DirectoryDependencies ports;
     private final FlushLatencyTracker flushTimes = new FlushLatencyTracker();
     private final LongAdder committedTruncations = new LongAdder();
     private final AtomicBoolean failed = new AtomicBoolean();
-    private final OnDemandTask ticks;
-    private final OnDemandTask checkpoints;
+    private final IdleAwarePeriodicTask ticks;
+    private final IdleAwarePeriodicTask checkpoints;
 
     /// Whether the last checkpoint run found no partitions. Accessed only by the checkpoint task.
     private boolean isCheckpointed;
@@ -130,7 +130,7 @@ public final class DataDirectory implements AutoCloseable {
         // one on a log does.
         var disk = directory.disk();
         marker =
-                new RunningMarker(
+                new ShutdownStateMarker(
                         disk, config.path(), directory.directoryId(), environment.bootId());
         highWatermarks = OffsetCheckpoint.highWatermarks(disk, config.path());
         startupState =
@@ -171,7 +171,7 @@ public final class DataDirectory implements AutoCloseable {
                         config.maxBatchBytes());
         strays = new StrayPartitionTracker(directory, context.clocks(), ports.inOtherDirectory());
         partitions =
-                new DirectoryPartitions(
+                new DirectoryPartitionRegistry(
                         directory,
                         context,
                         threads.recovery(),
@@ -179,20 +179,20 @@ public final class DataDirectory implements AutoCloseable {
                         strays,
                         this::onPartitionOpened);
         scrubber =
-                new LogScrubber(
+                new DirectoryScrubber(
                         partitions::openPartitions,
                         this::onLogFailure,
                         environment.clocks()::monotonicMs,
                         config.scrubRate());
         ticks =
-                new OnDemandTask(
+                new IdleAwarePeriodicTask(
                         threads.timer(),
                         TICK_MS,
                         "partition ticks",
                         () -> !partitions.isEmpty(),
                         partitions::tick);
         checkpoints =
-                new OnDemandTask(
+                new IdleAwarePeriodicTask(
                         threads.checkpoints(),
                         CHECKPOINT_MS,
                         "checkpoints",
@@ -205,14 +205,18 @@ public final class DataDirectory implements AutoCloseable {
     /// @param incarnation the random id of this process, new at every start
     /// @param ports the connections to other nodes
     public record Environment(
-            Disk disk, BootId bootId, Clocks clocks, UUID incarnation, DirectoryPorts ports) {
+            Disk disk,
+            BootId bootId,
+            Clocks clocks,
+            UUID incarnation,
+            DirectoryDependencies ports) {
 
         /// The free space that record data must leave for the cluster metadata. The metadata log
         /// halts the node at a lower threshold, and without it no topic could be deleted to free
         /// space.
         private static final long RESERVED_BYTES = 64L << 20;
 
-        static Environment ofThisMachine(DirectoryPorts ports, UUID incarnation) {
+        static Environment ofThisMachine(DirectoryDependencies ports, UUID incarnation) {
             return new Environment(
                     new ReservedSpaceDisk(
                             new RealDisk(),
@@ -288,7 +292,7 @@ public final class DataDirectory implements AutoCloseable {
     /// @throws StorageException if the directory is not formatted or belongs to another node
     /// @throws LogException.DirectoryLockedException if another process has locked it
     public static DataDirectory open(
-            DataDirectoryConfig config, DirectoryPorts ports, UUID incarnation) {
+            DataDirectoryConfig config, DirectoryDependencies ports, UUID incarnation) {
         return open(config, Environment.ofThisMachine(ports, incarnation));
     }
 
@@ -321,7 +325,7 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    private static LastShutdown lastShutdown(RunningMarker marker) {
+    private static LastShutdown lastShutdown(ShutdownStateMarker marker) {
         return switch (marker.previousShutdown()) {
             case NEVER_RAN -> LastShutdown.NEW;
             case CLEAN -> LastShutdown.CLEAN;
@@ -373,8 +377,8 @@ public final class DataDirectory implements AutoCloseable {
         partitions.onRegistered(metadataOffset);
     }
 
-    /// Records that [#partitions] reflect an image. Persists the directory's [MetadataOrigin] in
-    /// the background if it has changed.
+    /// Records that [#partitions] reflect an image. Persists the directory's [MetadataOriginMarker]
+    /// in the background if it has changed.
     ///
     /// @param onRecorded runs after that, when [StrayPartitionTracker#orphans] is up to date
     void onImageApplied(UUID metadataId, long offset, Runnable onRecorded) {
@@ -428,7 +432,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /// Returns the scrubber, which detects and repairs corruption in stored segments.
-    public LogScrubber scrubber() {
+    public DirectoryScrubber scrubber() {
         return scrubber;
     }
 

@@ -34,7 +34,7 @@ public record DataDirectoryConfig(
         long replicaLagTimeMaxMs,
         long retentionCheckMs,
         LogDirectoryConfig budgets,
-        LogScrubber.Rate scrubRate) {
+        DirectoryScrubber.Rate scrubRate) {
 
     private static final long RETENTION_CHECK_MS = 60_000;
 
@@ -63,7 +63,7 @@ public record DataDirectoryConfig(
                 ReplicaLimits.DEFAULT_LAG_TIME_MAX_MS,
                 RETENTION_CHECK_MS,
                 LogDirectoryConfig.DEFAULT,
-                LogScrubber.Rate.DEFAULT);
+                DirectoryScrubber.Rate.DEFAULT);
     }
 
     /// Returns a copy with different budgets.

@@ -8,5 +8,5 @@ import java.util.UUID;
 @FunctionalInterface
 public interface DirectoryOpener {
 
-    DataDirectory open(DataDirectoryConfig config, DirectoryPorts ports, UUID incarnation);
+    DataDirectory open(DataDirectoryConfig config, DirectoryDependencies ports, UUID incarnation);
 }

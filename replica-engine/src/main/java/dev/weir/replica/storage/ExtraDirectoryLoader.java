@@ -30,7 +30,7 @@ final class ExtraDirectoryLoader {
     private static final Logger LOG = LoggerFactory.getLogger(ExtraDirectoryLoader.class);
 
     private final DataDirectoryConfig config;
-    private final DirectoryPorts ports;
+    private final DirectoryDependencies ports;
     private final DirectoryOpener opener;
     private final ExtraDirectoriesFile known;
     private final DataDirectory main;
@@ -41,7 +41,7 @@ final class ExtraDirectoryLoader {
     /// @param main the main directory, already open
     ExtraDirectoryLoader(
             DataDirectoryConfig config,
-            DirectoryPorts ports,
+            DirectoryDependencies ports,
             DirectoryOpener opener,
             ExtraDirectoriesFile known,
             DataDirectory main) {

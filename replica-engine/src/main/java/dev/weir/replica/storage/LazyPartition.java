@@ -14,7 +14,7 @@ import dev.weir.replica.ProduceListener;
 import dev.weir.replica.ProduceParams;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.OffsetQuery;
-import dev.weir.replica.core.ReplicaReport;
+import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.shell.LocalPartition;
 
 import org.jspecify.annotations.Nullable;
@@ -53,12 +53,12 @@ final class LazyPartition implements Partition {
     /// Completed while holding this object's monitor.
     private final CompletableFuture<Partition> delegate = new CompletableFuture<>();
 
-    private volatile ReplicaChange.Assigned assigned;
+    private volatile ReplicaAssignmentChange.Assigned assigned;
 
     /// @param hasFiles whether the partition had files at startup
     /// @param opener opens the partition on another thread and then calls [#onOpened]
     LazyPartition(
-            ReplicaChange.Assigned assigned,
+            ReplicaAssignmentChange.Assigned assigned,
             int nodeId,
             boolean hasFiles,
             Consumer<LazyPartition> opener) {
@@ -71,7 +71,7 @@ final class LazyPartition implements Partition {
     /// Returns whether a partition can stay unopened until its first request: this node has its
     /// only replica, and the controller is not waiting for a report of its log end. A log with
     /// `max.compaction.lag.ms` must be open, because only open logs are checked for that deadline.
-    static boolean mayOpenLazily(ReplicaChange.Assigned next, int nodeId) {
+    static boolean mayOpenLazily(ReplicaAssignmentChange.Assigned next, int nodeId) {
         var assignment = next.assignment();
         return assignment.replicaIds().equals(List.of(nodeId))
                 && assignment.isr().equals(List.of(nodeId))
@@ -80,7 +80,7 @@ final class LazyPartition implements Partition {
     }
 
     /// Returns the metadata with which the partition is opened.
-    ReplicaChange.Assigned assigned() {
+    ReplicaAssignmentChange.Assigned assigned() {
         return assigned;
     }
 
@@ -94,7 +94,7 @@ final class LazyPartition implements Partition {
     }
 
     /// Applies new metadata, and opens the partition if the change requires it.
-    void update(ReplicaChange.Assigned next) {
+    void update(ReplicaAssignmentChange.Assigned next) {
         var mayOpenLazily =
                 mayOpenLazily(next, nodeId)
                         && next.assignment().deletion().equals(assigned.assignment().deletion());
@@ -109,7 +109,7 @@ final class LazyPartition implements Partition {
         forward(partition -> applyImage(partition, next));
     }
 
-    private static void applyImage(Partition partition, ReplicaChange.Assigned next) {
+    private static void applyImage(Partition partition, ReplicaAssignmentChange.Assigned next) {
         if (partition instanceof LocalPartition local) {
             local.applyImage(next.assignment(), next.config(), next.logConfig());
         }
@@ -197,7 +197,7 @@ final class LazyPartition implements Partition {
     }
 
     @Override
-    public CompletableFuture<ReplicaReport> report() {
+    public CompletableFuture<ReplicaDiagnostics> report() {
         return forwardAsync(Partition::report);
     }
 

@@ -46,7 +46,7 @@ final class LogRepairManager implements AutoCloseable {
     private static final long CLOSE_TIMEOUT_SECONDS = 10;
 
     private final LogDirectory directory;
-    private final DirectoryPartitions partitions;
+    private final DirectoryPartitionRegistry partitions;
     private final QuarantineManager quarantine;
     private final PartitionContext context;
     private final ExecutorService executor = StorageExecutors.elasticPool("repair", 1);
@@ -61,7 +61,7 @@ final class LogRepairManager implements AutoCloseable {
 
     LogRepairManager(
             LogDirectory directory,
-            DirectoryPartitions partitions,
+            DirectoryPartitionRegistry partitions,
             QuarantineManager quarantine,
             PartitionContext context) {
         this.quarantine = quarantine;

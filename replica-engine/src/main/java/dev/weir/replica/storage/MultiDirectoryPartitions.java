@@ -85,8 +85,8 @@ final class MultiDirectoryPartitions implements PartitionRegistry {
     }
 
     @Override
-    public void apply(long metadataOffset, List<ReplicaChange> changes) {
-        var changesByDirectory = new LinkedHashMap<UUID, List<ReplicaChange>>();
+    public void apply(long metadataOffset, List<ReplicaAssignmentChange> changes) {
+        var changesByDirectory = new LinkedHashMap<UUID, List<ReplicaAssignmentChange>>();
         if (!hasAppliedImage) {
             // Every directory must receive the first image, even one that has no partitions in it.
             directories
@@ -109,9 +109,9 @@ final class MultiDirectoryPartitions implements PartitionRegistry {
                 .forEach(part -> part.forEach(change -> unavailable.remove(change.id())));
     }
 
-    private Optional<UUID> resolveDirectory(ReplicaChange change) {
+    private Optional<UUID> resolveDirectory(ReplicaAssignmentChange change) {
         return switch (change) {
-            case ReplicaChange.Assigned next -> {
+            case ReplicaAssignmentChange.Assigned next -> {
                 // The controller never moves a replica out of a directory that this process
                 // registered.
                 var directoryId =
@@ -124,7 +124,7 @@ final class MultiDirectoryPartitions implements PartitionRegistry {
                 }
                 yield Optional.of(directoryId);
             }
-            case ReplicaChange.Removed(var id) -> {
+            case ReplicaAssignmentChange.Removed(var id) -> {
                 unavailable.remove(id);
                 yield Optional.ofNullable(partitionDirectories.remove(id));
             }
@@ -139,7 +139,7 @@ final class MultiDirectoryPartitions implements PartitionRegistry {
                 .directoryId();
     }
 
-    private Partition offlinePartition(ReplicaChange.Assigned next, UUID directoryId) {
+    private Partition offlinePartition(ReplicaAssignmentChange.Assigned next, UUID directoryId) {
         var reason =
                 offline.getOrDefault(
                         directoryId,
@@ -153,7 +153,8 @@ final class MultiDirectoryPartitions implements PartitionRegistry {
 
     /// Applies the changes to the directories in parallel, so that a slow directory does not delay
     /// the others.
-    private void applyAll(long metadataOffset, Map<UUID, List<ReplicaChange>> changesByDirectory) {
+    private void applyAll(
+            long metadataOffset, Map<UUID, List<ReplicaAssignmentChange>> changesByDirectory) {
         if (changesByDirectory.size() == 1) {
             changesByDirectory.forEach((id, part) -> directory(id).apply(metadataOffset, part));
             return;

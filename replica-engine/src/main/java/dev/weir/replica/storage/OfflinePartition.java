@@ -17,7 +17,7 @@ import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.core.ProduceOutcome;
-import dev.weir.replica.core.ReplicaReport;
+import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.core.ReplicaRole;
 
 import java.util.List;
@@ -71,12 +71,12 @@ record OfflinePartition(
     }
 
     @Override
-    public CompletableFuture<ReplicaReport> report() {
+    public CompletableFuture<ReplicaDiagnostics> report() {
         var role =
                 new ReplicaRole.Offline(
                         assignment.leaderId(), assignment.leaderEpoch(), reason, false, false);
         return CompletableFuture.completedFuture(
-                new ReplicaReport(role, 0, 0, 0, Durability.FSYNC, false, List.of()));
+                new ReplicaDiagnostics(role, 0, 0, 0, Durability.FSYNC, false, List.of()));
     }
 
     @Override

@@ -29,7 +29,7 @@ public interface PartitionRegistry {
     ///
     /// @param metadataOffset the offset of the image that results from the changes
     /// @param changes at most one change per partition, in any order
-    void apply(long metadataOffset, List<ReplicaChange> changes);
+    void apply(long metadataOffset, List<ReplicaAssignmentChange> changes);
 
     /// Returns the salvage steps of a partition, or empty if it is in no usable directory here.
     default Optional<ReplicaSalvage> salvage(TopicIdPartition id) {

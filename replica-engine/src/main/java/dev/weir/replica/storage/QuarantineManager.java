@@ -39,7 +39,8 @@ final class QuarantineManager {
 
     /// Opens a partition. A corrupt log is quarantined if [QuarantinePolicy#mayQuarantine] allows
     /// it.
-    LocalPartition open(ReplicaChange.Assigned next, RecoveryMode mode, long highWatermark) {
+    LocalPartition open(
+            ReplicaAssignmentChange.Assigned next, RecoveryMode mode, long highWatermark) {
         LocalPartition partition;
         try {
             partition = openLocal(next, mode, highWatermark);
@@ -66,7 +67,7 @@ final class QuarantineManager {
     }
 
     private LocalPartition openLocal(
-            ReplicaChange.Assigned next, RecoveryMode mode, long highWatermark) {
+            ReplicaAssignmentChange.Assigned next, RecoveryMode mode, long highWatermark) {
         var nowMs = context.clocks().wallMs().getAsLong();
         var log = PartitionLog.open(directory, next.id(), next.logConfig(), mode, nowMs);
         for (var finding : log.recoveryReport().findings()) {

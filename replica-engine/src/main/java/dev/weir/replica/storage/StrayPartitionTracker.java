@@ -26,7 +26,7 @@ import java.util.function.Predicate;
 /// is deleted [#DELETE_DELAY_MS] later, so that an operator can notice wrong metadata before it
 /// costs data.
 ///
-/// Deletion also requires evidence, from the directory's [MetadataOrigin], that the current
+/// Deletion also requires evidence, from the directory's [MetadataOriginMarker], that the current
 /// metadata once contained the partition. Without it the stray is an [OrphanedPartition], which
 /// only an operator can delete.
 ///
@@ -137,7 +137,7 @@ final class StrayPartitionTracker {
             originOffset = Math.max(assignedOffset, offset.getAsLong());
             orphansCopy = new TreeSet<>(orphans);
         }
-        new MetadataOrigin(metadataId, originOffset, orphansCopy).write(directory);
+        new MetadataOriginMarker(metadataId, originOffset, orphansCopy).write(directory);
         synchronized (this) {
             recordedHash = OptionalInt.of(hash);
         }
@@ -152,7 +152,7 @@ final class StrayPartitionTracker {
             onImageApplied(Set.of(), registrationOffset);
         }
         var origin =
-                MetadataOrigin.read(directory)
+                MetadataOriginMarker.read(directory)
                         .filter(stored -> stored.isContinuedBy(metadataId, registrationOffset));
         for (var id : firstSeenMs.keySet()) {
             if (origin.isEmpty() || origin.get().orphans().contains(id)) {

@@ -7,9 +7,9 @@ import dev.weir.log.producer.SequenceCheck;
 
 import java.nio.ByteBuffer;
 
-/// A [LogQuery] for tests that has a start offset, leader epochs and producer state, but no
+/// A [ReplicaLogView] for tests that has a start offset, leader epochs and producer state, but no
 /// records.
-final class FakeLogQuery implements LogQuery {
+final class FakeLogQuery implements ReplicaLogView {
 
     private final ProducerStates producers;
     long startOffset;

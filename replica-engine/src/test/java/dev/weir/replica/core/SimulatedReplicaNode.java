@@ -15,7 +15,7 @@ import java.util.UUID;
 
 /// One node of a [ReplicaGroupSimulation]: an in-memory log, its durable end offset, and the
 /// replica state machine.
-final class SimulatedReplicaNode implements LogQuery {
+final class SimulatedReplicaNode implements ReplicaLogView {
 
     /// A record. Each one is a separate batch.
     record SimRecord(int epoch, int id) {}

@@ -7,7 +7,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.Clocks;
-import dev.weir.replica.PartitionPorts;
+import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.ReplicaControllerChannel;
 import dev.weir.replica.ReplicaLinks;
 import dev.weir.replica.core.AlterIsrOutcome;
@@ -92,7 +92,7 @@ public final class InMemoryReplicaCluster {
                         incarnationNumber,
                         disk,
                         new Clocks(() -> nowNs, () -> TestBatches.WALL_MS),
-                        new PartitionPorts(new InMemoryLinks(id), new FakeController(id)),
+                        new PartitionDependencies(new InMemoryLinks(id), new FakeController(id)),
                         maxBatchBytes);
         nodes.put(id, node);
         return node;

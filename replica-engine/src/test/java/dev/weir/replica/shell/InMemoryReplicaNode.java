@@ -11,7 +11,7 @@ import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.CompactionScheduler;
 import dev.weir.replica.FlushScheduler;
-import dev.weir.replica.PartitionPorts;
+import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.ProduceOutcome;
@@ -65,7 +65,7 @@ public final class InMemoryReplicaNode {
             int incarnationNumber,
             SimulatedDisk disk,
             Clocks clocks,
-            PartitionPorts ports,
+            PartitionDependencies ports,
             int maxBatchBytes) {
         this.id = id;
         this.disk = disk;

@@ -15,7 +15,7 @@ import dev.weir.replica.CompactionScheduler;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
 import dev.weir.replica.FlushScheduler;
-import dev.weir.replica.PartitionPorts;
+import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.ProduceListener;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AssignedReplica;
@@ -77,7 +77,7 @@ public final class PartitionFixture {
                                 Runnable::run,
                                 new CompactionScheduler(Runnable::run)),
                         new FlushScheduler(flushes::add, 1),
-                        PartitionPorts.NONE,
+                        PartitionDependencies.NONE,
                         failures::add,
                         () -> {},
                         new Clocks(() -> nowNs, () -> wallMs, () -> isClockReliable),

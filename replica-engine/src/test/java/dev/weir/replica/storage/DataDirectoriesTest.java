@@ -14,7 +14,7 @@ import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.Partition;
-import dev.weir.replica.PartitionPorts;
+import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.PartitionAssignment;
@@ -62,7 +62,7 @@ class DataDirectoriesTest {
         return DataDirectories.open(
                 DataDirectoryConfig.of(main, CLUSTER, 1, 2),
                 List.of(extraDirs),
-                new DirectoryPorts(PartitionPorts.NONE, reported::add),
+                new DirectoryDependencies(PartitionDependencies.NONE, reported::add),
                 opener);
     }
 
@@ -78,13 +78,13 @@ class DataDirectoriesTest {
         return node;
     }
 
-    private static List<ReplicaChange> assigned(UUID... directories) {
+    private static List<ReplicaAssignmentChange> assigned(UUID... directories) {
         return IntStream.range(0, directories.length)
-                .<ReplicaChange>mapToObj(
+                .<ReplicaAssignmentChange>mapToObj(
                         p -> {
                             var replica =
                                     new AssignedReplica(1, new UUID(9, 1), directories[p], true);
-                            return new ReplicaChange.Assigned(
+                            return new ReplicaAssignmentChange.Assigned(
                                     new TopicIdPartition(TOPIC, p),
                                     new PartitionAssignment(
                                             1,
@@ -254,7 +254,7 @@ class DataDirectoriesTest {
             opened.getFirst().strays().recordOrigin(new UUID(7, 7), 2, () -> 2);
             assertThat(node.orphans()).isEmpty();
             nowMs[0] = StrayPartitionTracker.DELETE_DELAY_MS;
-            ((DirectoryPartitions) opened.getFirst().partitions()).removeStrays();
+            ((DirectoryPartitionRegistry) opened.getFirst().partitions()).removeStrays();
 
             assertThat(partition(node, 1).status().logEndOffset()).isEqualTo(1);
             assertThat(files(main, 1)).isDirectory();

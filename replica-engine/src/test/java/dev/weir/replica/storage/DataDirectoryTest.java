@@ -86,7 +86,7 @@ class DataDirectoryTest {
         return DataDirectory.open(
                 DataDirectoryConfig.of(path, CLUSTER, 1, 2),
                 new DataDirectory.Environment(
-                        on, boot, clocks, new UUID(9, ++incarnations), DirectoryPorts.NONE));
+                        on, boot, clocks, new UUID(9, ++incarnations), DirectoryDependencies.NONE));
     }
 
     private DataDirectory formatted() {
@@ -98,8 +98,8 @@ class DataDirectoryTest {
         DataDirectory.format(path(), path().resolve("metadata"), IDENTITY);
     }
 
-    private static ReplicaChange assigned(int partition, int epoch) {
-        return new ReplicaChange.Assigned(
+    private static ReplicaAssignmentChange assigned(int partition, int epoch) {
+        return new ReplicaAssignmentChange.Assigned(
                 id(partition),
                 new PartitionAssignment(
                         1,
@@ -114,7 +114,7 @@ class DataDirectoryTest {
                 LogConfig.DEFAULT);
     }
 
-    private static List<ReplicaChange> assigned(int partitions, int epoch, int from) {
+    private static List<ReplicaAssignmentChange> assigned(int partitions, int epoch, int from) {
         return IntStream.range(from, partitions).mapToObj(p -> assigned(p, epoch)).toList();
     }
 
@@ -212,7 +212,7 @@ class DataDirectoryTest {
         try (var directory = formatted()) {
             directory.onRegistered(5);
             var change =
-                    new ReplicaChange.Assigned(
+                    new ReplicaAssignmentChange.Assigned(
                             id(0), assignment, PartitionConfig.DEFAULT, LogConfig.DEFAULT);
             directory.partitions().apply(5, List.of(change));
             partition(directory, 0)
@@ -235,7 +235,7 @@ class DataDirectoryTest {
                         () ->
                                 DataDirectory.open(
                                         DataDirectoryConfig.of(path(), new UUID(8, 8), 1, 2),
-                                        DirectoryPorts.NONE,
+                                        DirectoryDependencies.NONE,
                                         UUID.randomUUID()))
                 .isInstanceOf(StorageException.ForeignDirectory.class)
                 .hasMessageContaining(CLUSTER.toString());
@@ -243,7 +243,7 @@ class DataDirectoryTest {
                         () ->
                                 DataDirectory.open(
                                         DataDirectoryConfig.of(path(), CLUSTER, 2, 2),
-                                        DirectoryPorts.NONE,
+                                        DirectoryDependencies.NONE,
                                         UUID.randomUUID()))
                 .isInstanceOf(StorageException.ForeignDirectory.class);
         try (var _ = open()) {
@@ -316,7 +316,7 @@ class DataDirectoryTest {
             accepted(partition(directory, 0), "a");
             var removed = partition(directory, 0);
 
-            directory.partitions().apply(2, List.of(new ReplicaChange.Removed(id(0))));
+            directory.partitions().apply(2, List.of(new ReplicaAssignmentChange.Removed(id(0))));
 
             assertThat(directory.partitions().find(id(0))).isEmpty();
             assertThat(directory.partitions().find(id(1))).isPresent();
@@ -374,7 +374,7 @@ class DataDirectoryTest {
             directory.onRegistered(2);
             directory.partitions().apply(2, assigned(2, 2, 1));
             directory.strays().recordOrigin(METADATA_ID, 2, () -> 2);
-            var partitions = (DirectoryPartitions) directory.partitions();
+            var partitions = (DirectoryPartitionRegistry) directory.partitions();
 
             nowMs[0] = StrayPartitionTracker.DELETE_DELAY_MS - 1;
             partitions.removeStrays();
@@ -411,7 +411,7 @@ class DataDirectoryTest {
                 directory.partitions().apply(registration, assigned(2, 2, 1));
                 directory.strays().recordOrigin(metadataId, registration, () -> registration);
                 nowMs[0] += 30 * StrayPartitionTracker.DELETE_DELAY_MS;
-                ((DirectoryPartitions) directory.partitions()).removeStrays();
+                ((DirectoryPartitionRegistry) directory.partitions()).removeStrays();
 
                 assertThat(files).isDirectory();
                 assertThat(directory.strays().orphans())
@@ -457,7 +457,7 @@ class DataDirectoryTest {
             directory.onRegistered(2);
             directory.partitions().apply(2, assigned(2, 2, 1));
             directory.strays().recordOrigin(METADATA_ID, 2, () -> 2);
-            var partitions = (DirectoryPartitions) directory.partitions();
+            var partitions = (DirectoryPartitionRegistry) directory.partitions();
 
             partitions.removeStrays();
             assertThat(quarantined).isDirectory();
@@ -484,7 +484,7 @@ class DataDirectoryTest {
             directory.strays().recordOrigin(METADATA_ID, 2, () -> 2);
             directory.partitions().apply(3, List.of(assigned(0, 3)));
             nowMs[0] = StrayPartitionTracker.DELETE_DELAY_MS;
-            ((DirectoryPartitions) directory.partitions()).removeStrays();
+            ((DirectoryPartitionRegistry) directory.partitions()).removeStrays();
 
             assertThat(read(partition(directory, 0), 0)).containsExactly("a");
         }

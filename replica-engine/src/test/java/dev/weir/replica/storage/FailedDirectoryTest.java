@@ -17,13 +17,13 @@ import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.checkpoint.DiskFailureMarker;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.checkpoint.OffsetCheckpoint;
-import dev.weir.log.checkpoint.RunningMarker;
+import dev.weir.log.checkpoint.ShutdownStateMarker;
 import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.Partition;
-import dev.weir.replica.PartitionPorts;
+import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.Durability;
@@ -69,14 +69,15 @@ class FailedDirectoryTest {
                         new BootId("boot-1"),
                         Clocks.SYSTEM,
                         new UUID(9, ++incarnations),
-                        new DirectoryPorts(PartitionPorts.NONE, reported::add)));
+                        new DirectoryDependencies(PartitionDependencies.NONE, reported::add)));
     }
 
-    private static List<ReplicaChange> assigned(int partitions, int leader, List<Integer> isr) {
+    private static List<ReplicaAssignmentChange> assigned(
+            int partitions, int leader, List<Integer> isr) {
         return assigned(partitions, leader, isr, PartitionConfig.DEFAULT);
     }
 
-    private static List<ReplicaChange> assigned(
+    private static List<ReplicaAssignmentChange> assigned(
             int partitions, int leader, List<Integer> isr, PartitionConfig config) {
         var replicas =
                 List.of(
@@ -93,9 +94,9 @@ class FailedDirectoryTest {
                         false,
                         DeletionBoundary.NONE);
         return IntStream.range(0, partitions)
-                .<ReplicaChange>mapToObj(
+                .<ReplicaAssignmentChange>mapToObj(
                         p ->
-                                new ReplicaChange.Assigned(
+                                new ReplicaAssignmentChange.Assigned(
                                         new TopicIdPartition(TOPIC, p),
                                         assignment,
                                         config,
@@ -321,7 +322,7 @@ class FailedDirectoryTest {
     void runningMarkerIoErrorFailsDirectoryWithoutThrowing() {
         format();
         var directory = open();
-        injectIoError(RunningMarker.FILE);
+        injectIoError(ShutdownStateMarker.FILE);
 
         directory.onRegistered(1);
         await(() -> disk.exists(MARKER));

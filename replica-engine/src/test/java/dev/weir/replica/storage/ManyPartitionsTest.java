@@ -37,7 +37,7 @@ import java.util.stream.IntStream;
 /// eagerly at startup.
 class ManyPartitionsTest {
 
-    private static final int PARTITIONS = DirectoryPartitions.EAGER_OPEN_LIMIT + 100;
+    private static final int PARTITIONS = DirectoryPartitionRegistry.EAGER_OPEN_LIMIT + 100;
     private static final int MAX_OPEN_FILES = 20;
     private static final UUID CLUSTER = new UUID(1, 1);
     private static final UUID DIRECTORY = new UUID(2, 2);
@@ -94,7 +94,9 @@ class ManyPartitionsTest {
         try (var directory = open(2)) {
             var last = partition(directory, PARTITIONS - 1);
             var call = produce(last, "b");
-            directory.partitions().apply(3, List.of(new ReplicaChange.Removed(last.id())));
+            directory
+                    .partitions()
+                    .apply(3, List.of(new ReplicaAssignmentChange.Removed(last.id())));
 
             assertThat(call.join()).isNotNull();
             assertThat(directory.partitions().find(last.id())).isEmpty();
@@ -143,7 +145,7 @@ class ManyPartitionsTest {
                                 .withBudgets(
                                         LogDirectoryConfig.DEFAULT.withMaxOpenFiles(
                                                 MAX_OPEN_FILES)),
-                        DirectoryPorts.NONE,
+                        DirectoryDependencies.NONE,
                         UUID.randomUUID());
         directory.onRegistered(epoch);
         directory
@@ -154,8 +156,8 @@ class ManyPartitionsTest {
         return directory;
     }
 
-    private ReplicaChange assigned(int partition, int epoch) {
-        return new ReplicaChange.Assigned(
+    private ReplicaAssignmentChange assigned(int partition, int epoch) {
+        return new ReplicaAssignmentChange.Assigned(
                 new TopicIdPartition(TOPIC, partition),
                 new PartitionAssignment(
                         1,

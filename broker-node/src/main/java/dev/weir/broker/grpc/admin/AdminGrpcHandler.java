@@ -35,11 +35,11 @@ import dev.weir.api.v1.SalvagePartitionResponse;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.TopicDescription;
 import dev.weir.broker.admin.AdminServices;
-import dev.weir.broker.admin.CommittedChange;
+import dev.weir.broker.admin.CommittedCommandResult;
 import dev.weir.broker.admin.ConfigAdminService.Scope;
+import dev.weir.broker.admin.DeleteRecordsOutcome;
 import dev.weir.broker.admin.DeleteRecordsService;
-import dev.weir.broker.admin.DeletionAdminService;
-import dev.weir.broker.admin.DeletionOutcome;
+import dev.weir.broker.admin.RetentionChangeGuard;
 import dev.weir.broker.admin.TopicAdminService;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
@@ -47,10 +47,10 @@ import dev.weir.broker.error.MessageSanitizer;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.net.TopicRefs;
-import dev.weir.broker.routing.ReadStart;
-import dev.weir.broker.security.PartitionKey;
+import dev.weir.broker.routing.ReadStartPosition;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.security.TopicKey;
+import dev.weir.broker.security.RequestedPartition;
+import dev.weir.broker.security.RequestedTopic;
 import dev.weir.metadata.controller.core.CommandResult.LeadersElected;
 import dev.weir.metadata.controller.core.CommandResult.TopicCreatedOrAltered;
 import dev.weir.metadata.controller.core.CommandResult.VotersUpdated;
@@ -78,18 +78,18 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
     private static final Pattern UUID_TEXT =
             Pattern.compile("[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}");
 
-    private final MetadataContext context;
+    private final AdminGrpcDependencies context;
     private final TopicDescriber topics;
     private final AdminServices adminServices;
-    private final DeletionAdminService deletions;
+    private final RetentionChangeGuard deletions;
     private final ReplicaSalvageGrpcHandler salvageHandler;
     private final UnaryCallExecutor calls;
 
     public AdminGrpcHandler(
-            MetadataContext context,
+            AdminGrpcDependencies context,
             TopicDescriber topics,
             AdminServices adminServices,
-            DeletionAdminService deletions,
+            RetentionChangeGuard deletions,
             ReplicaSalvageGrpcHandler salvageHandler) {
         this.salvageHandler = salvageHandler;
         this.deletions = deletions;
@@ -130,7 +130,7 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
     /// Describes the topic from this node's metadata, or from the controller's result if the
     /// request was validate-only or the topic is not in the image.
     private TopicDescription describeCreated(
-            CommittedChange<TopicCreatedOrAltered> created, boolean validateOnly) {
+            CommittedCommandResult<TopicCreatedOrAltered> created, boolean validateOnly) {
         var topic = created.result();
         var image = image();
         var existing = image.topics().topic(topic.topicId());
@@ -191,7 +191,7 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                                             .setTopic(topics.describe(image(), altered.topic()))
                                             .addAllWarnings(altered.warnings())
                                             .setMetadataOffset(altered.metadataOffset());
-                            DeletionMessages.plan(planned.plan())
+                            StorageAdminMessages.plan(planned.plan())
                                     .ifPresent(response::setDeletionPlan);
                             return response.build();
                         },
@@ -224,19 +224,20 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
     private static DeleteRecordsService.PartitionRequest toDeletionRequest(
             RecordsToDelete records) {
         return new DeleteRecordsService.PartitionRequest(
-                new PartitionKey(TopicRefs.key(records.getTopic()), records.getPartition()),
+                new RequestedPartition(TopicRefs.key(records.getTopic()), records.getPartition()),
                 deleteBefore(records.getBefore()));
     }
 
     /// Converts the deletion bound. There is no default, so that an omitted field cannot delete
     /// records.
-    private static ReadStart deleteBefore(StartPosition before) {
+    private static ReadStartPosition deleteBefore(StartPosition before) {
         return switch (before.getPositionCase()) {
-            case EARLIEST -> new ReadStart.Lookup(new OffsetQuery.Earliest());
-            case LATEST -> new ReadStart.Lookup(new OffsetQuery.Latest());
-            case OFFSET -> new ReadStart.At(before.getOffset());
+            case EARLIEST -> new ReadStartPosition.Lookup(new OffsetQuery.Earliest());
+            case LATEST -> new ReadStartPosition.Lookup(new OffsetQuery.Latest());
+            case OFFSET -> new ReadStartPosition.At(before.getOffset());
             case TIMESTAMP_MS ->
-                    new ReadStart.Lookup(new OffsetQuery.ForTimestamp(before.getTimestampMs()));
+                    new ReadStartPosition.Lookup(
+                            new OffsetQuery.ForTimestamp(before.getTimestampMs()));
             case POSITION_NOT_SET ->
                     throw new ApiException(
                             ApiError.badField(
@@ -246,15 +247,15 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
         };
     }
 
-    private DeletedRecords toMessage(DeletionOutcome outcome) {
+    private DeletedRecords toMessage(DeleteRecordsOutcome outcome) {
         var deleted =
                 DeletedRecords.newBuilder()
                         .setTopic(outcome.topic())
                         .setPartition(outcome.partition());
         switch (outcome) {
-            case DeletionOutcome.Deleted(_, _, long logStartOffset) ->
+            case DeleteRecordsOutcome.Deleted(_, _, long logStartOffset) ->
                     deleted.setLogStartOffset(logStartOffset);
-            case DeletionOutcome.Rejected(_, _, var error) -> {
+            case DeleteRecordsOutcome.Rejected(_, _, var error) -> {
                 context.meters().rejected("admin", error.reason().name());
                 deleted.setError(ApiErrorMapper.toStatus(error));
             }
@@ -273,7 +274,7 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                         adminServices
                                 .salvage()
                                 .salvage(
-                                        new PartitionKey(
+                                        new RequestedPartition(
                                                 TopicRefs.key(partition.getTopic()),
                                                 partition.getPartition()),
                                         request.getExecute(),
@@ -320,7 +321,7 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                             var response =
                                     AlterConfigsResponse.newBuilder()
                                             .setMetadataOffset(planned.result().metadataOffset());
-                            DeletionMessages.plan(planned.plan())
+                            StorageAdminMessages.plan(planned.plan())
                                     .ifPresent(response::setDeletionPlan);
                             return response.build();
                         });
@@ -336,10 +337,10 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                         deletions
                                 .deleteOrphans(
                                         request.getNodeId(),
-                                        DeletionMessages.topicIds(request),
+                                        StorageAdminMessages.topicIds(request),
                                         request.getAllowDeletion(),
                                         caller)
-                                .thenApply(DeletionMessages::orphans));
+                                .thenApply(StorageAdminMessages::orphans));
     }
 
     @Override
@@ -382,7 +383,7 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                                                         .build()));
     }
 
-    private static List<QuorumVoter> voters(CommittedChange<VotersUpdated> changed) {
+    private static List<QuorumVoter> voters(CommittedCommandResult<VotersUpdated> changed) {
         return changed.result().voters().stream()
                 .map(
                         voter ->
@@ -422,7 +423,7 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                                         request.getPartitionsList().stream()
                                                 .map(
                                                         each ->
-                                                                new PartitionKey(
+                                                                new RequestedPartition(
                                                                         TopicRefs.key(
                                                                                 each.getTopic()),
                                                                         each.getPartition()))
@@ -432,7 +433,7 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                                 .thenApply(this::toResponse));
     }
 
-    private ElectLeadersResponse toResponse(CommittedChange<LeadersElected> changed) {
+    private ElectLeadersResponse toResponse(CommittedCommandResult<LeadersElected> changed) {
         var response =
                 ElectLeadersResponse.newBuilder().setMetadataOffset(changed.metadataOffset());
         var topics = image().topics();
@@ -499,7 +500,7 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
         return switch (scope.getScopeCase()) {
             case CLUSTER -> new Scope.Cluster();
             case BROKER -> new Scope.Broker(scope.getBroker());
-            case TOPIC -> new Scope.Topic(new TopicKey.ByName(scope.getTopic()));
+            case TOPIC -> new Scope.Topic(new RequestedTopic.ByName(scope.getTopic()));
             case GROUP -> new Scope.Group(scope.getGroup());
             case SCOPE_NOT_SET ->
                     throw new ApiException(

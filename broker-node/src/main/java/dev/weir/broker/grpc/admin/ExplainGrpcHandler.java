@@ -21,16 +21,16 @@ import dev.weir.broker.explain.core.PartitionFacts;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.health.core.ClusterHealth;
 import dev.weir.broker.net.TopicRefs;
-import dev.weir.broker.routing.LeaderCall;
 import dev.weir.broker.routing.LeaderQuery;
-import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.routing.RequestPartitionResolver;
+import dev.weir.broker.routing.RetryingLeaderCall;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.replica.Partition;
 import dev.weir.replica.core.NotLeaderHint;
-import dev.weir.replica.core.ReplicaReport;
+import dev.weir.replica.core.ReplicaDiagnostics;
 
 import io.grpc.Channel;
 import io.grpc.stub.StreamObserver;
@@ -56,7 +56,7 @@ public final class ExplainGrpcHandler extends ExplainServiceGrpc.ExplainServiceI
     /// unresponsive leader is itself a finding.
     static final long LEADER_TIMEOUT_MS = 3_000;
 
-    private final ExplainContext context;
+    private final ExplainDependencies context;
     private final ExplainMessages messages;
     private final GroupExplainer groups;
     private final Function<RequestContext, CompletionStage<ClusterHealth>> health;
@@ -66,7 +66,7 @@ public final class ExplainGrpcHandler extends ExplainServiceGrpc.ExplainServiceI
     ///
     /// @param health evaluates the cluster's health on behalf of a caller
     public ExplainGrpcHandler(
-            ExplainContext context,
+            ExplainDependencies context,
             Function<RequestContext, CompletionStage<ClusterHealth>> health) {
         this.health = health;
         this.context = context;
@@ -85,7 +85,7 @@ public final class ExplainGrpcHandler extends ExplainServiceGrpc.ExplainServiceI
                 new Explainer<ExplainPartitionResponse>() {
                     @Override
                     public CompletionStage<ExplainPartitionResponse> explainOnLeader(
-                            Partition leader, PartitionFacts facts, ReplicaReport report) {
+                            Partition leader, PartitionFacts facts, ReplicaDiagnostics report) {
                         return CompletableFuture.completedStage(messages.partition(facts));
                     }
 
@@ -113,7 +113,7 @@ public final class ExplainGrpcHandler extends ExplainServiceGrpc.ExplainServiceI
                 new Explainer<ExplainRecordResponse>() {
                     @Override
                     public CompletionStage<ExplainRecordResponse> explainOnLeader(
-                            Partition leader, PartitionFacts facts, ReplicaReport report) {
+                            Partition leader, PartitionFacts facts, ReplicaDiagnostics report) {
                         return leader.contentAt(offset)
                                 .thenApplyAsync(
                                         content -> messages.record(facts, report, offset, content),
@@ -161,7 +161,7 @@ public final class ExplainGrpcHandler extends ExplainServiceGrpc.ExplainServiceI
 
         /// Builds the response on the leader's node.
         CompletionStage<A> explainOnLeader(
-                Partition leader, PartitionFacts facts, ReplicaReport report);
+                Partition leader, PartitionFacts facts, ReplicaDiagnostics report);
 
         /// Builds the response when the leader is unavailable.
         A explainWithoutLeader(PartitionFacts facts);
@@ -173,7 +173,9 @@ public final class ExplainGrpcHandler extends ExplainServiceGrpc.ExplainServiceI
     private <A> CompletionStage<A> explain(
             RequestContext caller, TopicRef ref, int partition, Explainer<A> explainer) {
         var topic = context.router().topic(TopicRefs.key(ref), caller, Operation.DESCRIBE);
-        var id = new TopicIdPartition(topic.topicId(), PartitionRouter.partition(topic, partition));
+        var id =
+                new TopicIdPartition(
+                        topic.topicId(), RequestPartitionResolver.partition(topic, partition));
         var errors = new PartitionErrors(topic.name(), partition, OptionalInt.empty());
         if (caller.isForwarded()) {
             return explainLocally(
@@ -187,10 +189,11 @@ public final class ExplainGrpcHandler extends ExplainServiceGrpc.ExplainServiceI
         long nowMs = StreamTimer.nowMs();
         long waitMs = caller.timeoutMs(nowMs, LEADER_TIMEOUT_MS);
         var result = new CompletableFuture<A>();
-        new LeaderCall<>(
+        new RetryingLeaderCall<>(
                         context.forwarding(),
                         context.router().partitions(),
-                        new LeaderCall.Target(caller.principal(), id, errors, nowMs + waitMs),
+                        new RetryingLeaderCall.Target(
+                                caller.principal(), id, errors, nowMs + waitMs),
                         new LeaderQuery<>(
                                 (replica, onRejected) ->
                                         relayResult(

@@ -28,8 +28,8 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.LogBounds;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.OffsetInspection.BatchHeader;
+import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.core.ReplicaProgress;
-import dev.weir.replica.core.ReplicaReport;
 
 import java.util.List;
 import java.util.Map;
@@ -64,7 +64,10 @@ record ExplainMessages(int nodeId) {
     ///
     /// @param content what the leader's log contains at `offset`
     ExplainRecordResponse record(
-            PartitionFacts facts, ReplicaReport report, long offset, OffsetInspection content) {
+            PartitionFacts facts,
+            ReplicaDiagnostics report,
+            long offset,
+            OffsetInspection content) {
         var message =
                 record(facts, RecordFindings.of(facts, report, offset, content))
                         .setLogEndOffset(report.logEndOffset());

@@ -11,9 +11,9 @@ import dev.weir.broker.explain.core.GroupFacts;
 import dev.weir.broker.explain.core.GroupFindings;
 import dev.weir.broker.group.CoordinatorClient;
 import dev.weir.broker.group.OffsetsTopic;
+import dev.weir.broker.group.core.CoordinatorTimestamp;
 import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.group.core.GroupSnapshot;
-import dev.weir.broker.group.core.GroupTime;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.grpc.group.GroupMembershipMessages;
 import dev.weir.broker.routing.LogBoundsFetcher;
@@ -34,12 +34,12 @@ import java.util.concurrent.TimeUnit;
 /// finding.
 final class GroupExplainer {
 
-    private final ExplainContext context;
+    private final ExplainDependencies context;
     private final ExplainMessages messages;
     private final CoordinatorClient calls;
     private final LogBoundsFetcher bounds;
 
-    GroupExplainer(ExplainContext context, ExplainMessages messages) {
+    GroupExplainer(ExplainDependencies context, ExplainMessages messages) {
         this.context = context;
         this.messages = messages;
         this.calls = new CoordinatorClient(context.groups(), context.router().partitions());
@@ -110,7 +110,7 @@ final class GroupExplainer {
     /// Evaluates the group on the pool, to keep the coordinator's thread free for other groups.
     private CompletionStage<ExplainGroupResponse> evaluate(
             GroupSnapshot group, Principal principal) {
-        var now = new GroupTime(StreamTimer.nowMs(), System.currentTimeMillis());
+        var now = new CoordinatorTimestamp(StreamTimer.nowMs(), System.currentTimeMillis());
         var image = image();
         var partitions = List.copyOf(group.partitions());
         return CompletableFuture.completedFuture(partitions)

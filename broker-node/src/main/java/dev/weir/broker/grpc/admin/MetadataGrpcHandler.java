@@ -20,14 +20,14 @@ import dev.weir.api.v1.NodeInfo;
 import dev.weir.api.v1.ReplicaUsage;
 import dev.weir.api.v1.WatchMetadataRequest;
 import dev.weir.api.v1.WatchMetadataResponse;
-import dev.weir.broker.admin.QuorumReplicationService;
+import dev.weir.broker.admin.QuorumProgressService;
 import dev.weir.broker.admin.ReplicaDiskUsageService;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.error.StreamErrors;
 import dev.weir.broker.grpc.CallerInterceptor;
-import dev.weir.broker.grpc.ServerIdentity;
+import dev.weir.broker.grpc.ServerInfoProvider;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.net.TopicRefs;
@@ -62,18 +62,18 @@ public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServi
     /// The maximum number of concurrent watches on a node. Each holds a bounded queue.
     public static final int MAX_WATCHES = 1_000;
 
-    private final MetadataContext context;
-    private final ServerIdentity identity;
+    private final AdminGrpcDependencies context;
+    private final ServerInfoProvider identity;
     private final TopicDescriber topics;
     private final ReplicaDiskUsageService usages;
-    private final QuorumReplicationService quorum;
+    private final QuorumProgressService quorum;
     private final NodeInfoClient nodeClient;
     private final UnaryCallExecutor calls;
     private final AtomicInteger watches = new AtomicInteger();
 
     public MetadataGrpcHandler(
-            MetadataContext context,
-            ServerIdentity identity,
+            AdminGrpcDependencies context,
+            ServerInfoProvider identity,
             TopicDescriber topics,
             NodeInfoClient nodeClient) {
         this.nodeClient = nodeClient;
@@ -87,7 +87,7 @@ public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServi
                         context.partitions(),
                         context.access());
         this.quorum =
-                new QuorumReplicationService(
+                new QuorumProgressService(
                         context.metadata(), context.access(), new QuorumStatusClient(nodeClient));
         this.calls = new UnaryCallExecutor("metadata", context.pool(), context.meters());
     }

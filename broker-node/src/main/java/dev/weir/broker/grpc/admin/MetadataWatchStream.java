@@ -31,7 +31,7 @@ final class MetadataWatchStream implements OpenStreamRegistry.Stream {
 
     private static final Logger LOG = LoggerFactory.getLogger(MetadataWatchStream.class);
 
-    private final MetadataContext context;
+    private final AdminGrpcDependencies context;
     private final UUID clusterId;
     private final ServerCallStreamObserver<WatchMetadataResponse> call;
     private final Runnable onEnd;
@@ -43,7 +43,7 @@ final class MetadataWatchStream implements OpenStreamRegistry.Stream {
     ///
     /// @param onEnd run once, when the stream ends
     MetadataWatchStream(
-            MetadataContext context,
+            AdminGrpcDependencies context,
             UUID clusterId,
             ServerCallStreamObserver<WatchMetadataResponse> call,
             Runnable onEnd) {

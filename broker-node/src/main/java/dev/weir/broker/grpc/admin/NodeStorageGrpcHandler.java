@@ -6,8 +6,8 @@ import dev.weir.api.internal.v1.EstimateDeletionResponse;
 import dev.weir.api.internal.v1.NodeStorageServiceGrpc;
 import dev.weir.api.v1.DeleteOrphanedPartitionsRequest;
 import dev.weir.api.v1.DeleteOrphanedPartitionsResponse;
-import dev.weir.broker.admin.DeletionEstimate;
-import dev.weir.broker.admin.NodeStorage;
+import dev.weir.broker.admin.NodeStorageAdmin;
+import dev.weir.broker.admin.RetentionImpactEstimate;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
@@ -18,16 +18,16 @@ import java.util.Map;
 
 /// The internal gRPC service through which other nodes estimate how much data a retention change
 /// would delete on this node, and list or delete its orphaned partitions. Delegates to
-/// [NodeStorage]. Thread-safe.
+/// [NodeStorageAdmin]. Thread-safe.
 public final class NodeStorageGrpcHandler
         extends NodeStorageServiceGrpc.NodeStorageServiceImplBase {
 
-    private final NodeStorage storage;
+    private final NodeStorageAdmin storage;
     private final AccessControl access;
     private final UnaryCallExecutor calls;
 
     public NodeStorageGrpcHandler(
-            NodeStorage storage, AccessControl access, UnaryCallExecutor calls) {
+            NodeStorageAdmin storage, AccessControl access, UnaryCallExecutor calls) {
         this.storage = storage;
         this.access = access;
         this.calls = calls;
@@ -41,16 +41,17 @@ public final class NodeStorageGrpcHandler
                 _ ->
                         storage.estimate(
                                         request.getPartitionsList().stream()
-                                                .map(DeletionMessages::query)
+                                                .map(StorageAdminMessages::query)
                                                 .toList())
                                 .thenApply(NodeStorageGrpcHandler::response));
     }
 
-    private static EstimateDeletionResponse response(Map<Integer, DeletionEstimate> estimates) {
+    private static EstimateDeletionResponse response(
+            Map<Integer, RetentionImpactEstimate> estimates) {
         var response = EstimateDeletionResponse.newBuilder();
         estimates.forEach(
                 (index, estimate) ->
-                        response.putEstimates(index, DeletionMessages.estimate(estimate)));
+                        response.putEstimates(index, StorageAdminMessages.estimate(estimate)));
         return response.build();
     }
 
@@ -64,8 +65,10 @@ public final class NodeStorageGrpcHandler
                     boolean deletes = request.getAllowDeletion();
                     access.requireCluster(caller, deletes ? Operation.ALTER : Operation.DESCRIBE);
                     return storage.orphans(
-                                    DeletionMessages.topicIds(request), deletes, caller.principal())
-                            .thenApply(DeletionMessages::orphans);
+                                    StorageAdminMessages.topicIds(request),
+                                    deletes,
+                                    caller.principal())
+                            .thenApply(StorageAdminMessages::orphans);
                 });
     }
 }

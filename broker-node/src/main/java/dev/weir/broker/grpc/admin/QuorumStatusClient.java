@@ -6,9 +6,9 @@ import dev.weir.api.v1.DescribeQuorumResponse;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.QuorumObserver;
 import dev.weir.api.v1.QuorumVoter;
-import dev.weir.broker.admin.QuorumReplicationService;
-import dev.weir.broker.admin.QuorumReplicationService.Description;
-import dev.weir.broker.admin.QuorumReplicationService.Report;
+import dev.weir.broker.admin.QuorumProgressService;
+import dev.weir.broker.admin.QuorumProgressService.Description;
+import dev.weir.broker.admin.QuorumProgressService.Report;
 import dev.weir.broker.routing.NodeInfoClient;
 import dev.weir.broker.security.Principal;
 import dev.weir.metadata.quorum.QuorumStatus.Progress;
@@ -18,8 +18,7 @@ import java.util.concurrent.CompletableFuture;
 
 /// Queries other nodes for their metadata quorum status with the `DescribeQuorum` RPC, and builds
 /// that RPC's responses. Thread-safe.
-public record QuorumStatusClient(NodeInfoClient nodeClient)
-        implements QuorumReplicationService.Peers {
+public record QuorumStatusClient(NodeInfoClient nodeClient) implements QuorumProgressService.Peers {
 
     @Override
     public CompletableFuture<Optional<Report>> query(int nodeId, Principal principal) {

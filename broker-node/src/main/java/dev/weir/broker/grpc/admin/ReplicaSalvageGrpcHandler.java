@@ -50,12 +50,13 @@ public final class ReplicaSalvageGrpcHandler
 
     private static final long READ_TIMEOUT_MS = 60_000;
 
-    private final MetadataContext context;
+    private final AdminGrpcDependencies context;
     private final int nodeId;
     private final PeerChannels peers;
     private final UnaryCallExecutor calls;
 
-    public ReplicaSalvageGrpcHandler(MetadataContext context, int nodeId, PeerChannels peers) {
+    public ReplicaSalvageGrpcHandler(
+            AdminGrpcDependencies context, int nodeId, PeerChannels peers) {
         this.context = context;
         this.nodeId = nodeId;
         this.peers = peers;

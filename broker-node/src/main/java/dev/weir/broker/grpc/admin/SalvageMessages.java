@@ -13,9 +13,9 @@ import dev.weir.broker.admin.SalvageService;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.salvage.IntactOffsetsSummary;
 import dev.weir.log.salvage.OffsetRange;
 import dev.weir.log.salvage.SalvagePlan;
-import dev.weir.log.salvage.SalvageSummary;
 import dev.weir.replica.ReplicaSalvage;
 
 /// Converts the scan results and plans of a partition salvage (rebuilding a replica from the intact
@@ -68,8 +68,8 @@ final class SalvageMessages {
                 response.getLogsList().stream().map(SalvageMessages::log).toList());
     }
 
-    private static SalvageSummary log(ScannedLog log) {
-        return new SalvageSummary(
+    private static IntactOffsetsSummary log(ScannedLog log) {
+        return new IntactOffsetsSummary(
                 log.getDirectory(),
                 log.getStartOffset(),
                 log.getKnownEndOffset(),

@@ -16,15 +16,15 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.PartitionErrors;
 import dev.weir.broker.grpc.CallerInterceptor;
-import dev.weir.broker.grpc.FetchContext;
+import dev.weir.broker.grpc.GrpcReadDependencies;
 import dev.weir.broker.limits.ApiLimits;
-import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.net.TopicRefs;
-import dev.weir.broker.routing.LeaderCall;
+import dev.weir.broker.routing.CallbackLeaderQuery;
 import dev.weir.broker.routing.ListOffsetsLeaderQuery;
-import dev.weir.broker.routing.LocalReplicaQuery;
-import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.routing.RequestPartitionResolver;
+import dev.weir.broker.routing.RetryingLeaderCall;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
@@ -44,9 +44,9 @@ import java.util.function.Consumer;
 /// record searches. Requests for partitions led by other nodes are forwarded. Never blocks.
 public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBase {
 
-    private final FetchContext context;
+    private final GrpcReadDependencies context;
 
-    public FetchGrpcHandler(FetchContext context) {
+    public FetchGrpcHandler(GrpcReadDependencies context) {
         this.context = context;
     }
 
@@ -140,18 +140,18 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
                 });
     }
 
-    private final class SearchQuery extends LocalReplicaQuery<SearchResponse> {
+    private final class SearchQuery extends CallbackLeaderQuery<SearchResponse> {
 
         private final SearchRequest request;
         private final PartitionErrors errors;
-        private final FetchMemory.Lease memory;
+        private final FetchMemoryLimiter.Lease memory;
         private volatile @Nullable RecordSearchCall activeCall;
 
         SearchQuery(
                 SearchRequest request,
                 PartitionErrors errors,
                 StreamObserver<SearchResponse> responseObserver,
-                FetchMemory.Lease memory) {
+                FetchMemoryLimiter.Lease memory) {
             super(
                     response -> respond(responseObserver, response, memory),
                     error -> reject(responseObserver, error));
@@ -193,12 +193,12 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
     private record RequestTarget(
             TopicRef topic, int partition, Operation operation, OptionalInt leaderEpoch) {}
 
-    private LeaderCall.Target resolveTarget(
+    private RetryingLeaderCall.Target resolveTarget(
             RequestContext caller, RequestTarget target, long waitMs) {
         var topic = context.router().topic(TopicRefs.key(target.topic), caller, target.operation);
-        int partition = PartitionRouter.partition(topic, target.partition);
+        int partition = RequestPartitionResolver.partition(topic, target.partition);
         long nowMs = StreamTimer.nowMs();
-        return new LeaderCall.Target(
+        return new RetryingLeaderCall.Target(
                 caller.principal(),
                 new TopicIdPartition(topic.topicId(), partition),
                 new PartitionErrors(topic.name(), partition, target.leaderEpoch),
@@ -211,13 +211,13 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
     /// @param onEnded run when the response has been sent or the call is cancelled
     private <A> void start(
             RequestContext caller,
-            LeaderCall.Target leaderTarget,
+            RetryingLeaderCall.Target leaderTarget,
             OptionalInt epoch,
-            LocalReplicaQuery<A> query,
+            CallbackLeaderQuery<A> query,
             StreamObserver<A> responseObserver,
             Runnable onEnded) {
         var call =
-                new LeaderCall<>(
+                new RetryingLeaderCall<>(
                         context.forwarding(), context.router().partitions(), leaderTarget, query);
         var observer = (ServerCallStreamObserver<A>) responseObserver;
         observer.setOnCloseHandler(onEnded);
@@ -235,18 +235,18 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
         }
     }
 
-    private final class ReadQuery extends LocalReplicaQuery<ReadResponse> {
+    private final class ReadQuery extends CallbackLeaderQuery<ReadResponse> {
 
         private final ReadRequest request;
         private final PartitionErrors errors;
-        private final FetchMemory.Lease memory;
+        private final FetchMemoryLimiter.Lease memory;
         private volatile @Nullable UnaryReadCall activeCall;
 
         ReadQuery(
                 ReadRequest request,
                 PartitionErrors errors,
                 StreamObserver<ReadResponse> responseObserver,
-                FetchMemory.Lease memory) {
+                FetchMemoryLimiter.Lease memory) {
             super(
                     response -> respond(responseObserver, response, memory),
                     error -> reject(responseObserver, error));
@@ -285,7 +285,7 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
 
     /// Responds with records, which are counted until the transport has sent them.
     private static <A extends MessageLite> void respond(
-            StreamObserver<A> responseObserver, A response, FetchMemory.Lease memory) {
+            StreamObserver<A> responseObserver, A response, FetchMemoryLimiter.Lease memory) {
         memory.add(response.getSerializedSize());
         respond(responseObserver, response);
     }

@@ -14,11 +14,11 @@ import dev.weir.broker.error.StreamErrors;
 import dev.weir.broker.fetch.FetchForwarder;
 import dev.weir.broker.fetch.FetchSubscription;
 import dev.weir.broker.fetch.StartOffsetResolver;
-import dev.weir.broker.grpc.FetchContext;
+import dev.weir.broker.grpc.GrpcReadDependencies;
 import dev.weir.broker.grpc.StreamIdleTimeout;
 import dev.weir.broker.grpc.admin.MetadataImageMessages;
 import dev.weir.broker.grpc.produce.PartitionCountNotifier;
-import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.routing.LeaderErrors;
@@ -58,7 +58,7 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreamRegis
 
     private static final Logger LOG = LoggerFactory.getLogger(FetchStream.class);
 
-    private final FetchContext context;
+    private final GrpcReadDependencies context;
     private final RequestContext caller;
     private final ServerCallStreamObserver<ZeroCopyFetchResponse> call;
     private final SerialExecutor serialExecutor = new SerialExecutor(Runnable::run);
@@ -68,7 +68,7 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreamRegis
     private final StartOffsetResolver starts;
 
     /// The batches that the transport has not sent yet.
-    private final FetchMemory.Lease unsent;
+    private final FetchMemoryLimiter.Lease unsent;
 
     private final StreamSubscriptions subscriptions;
     private final ArrayDeque<FetchSubscription> ready = new ArrayDeque<>();
@@ -79,7 +79,7 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreamRegis
     private volatile boolean isWaitingForData;
 
     FetchStream(
-            FetchContext context,
+            GrpcReadDependencies context,
             RequestContext caller,
             ServerCallStreamObserver<ZeroCopyFetchResponse> call) {
         this.context = context;

@@ -9,8 +9,8 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.InternalErrors;
 import dev.weir.broker.error.PartitionErrors;
 import dev.weir.broker.fetch.RecordSearchFilter;
-import dev.weir.broker.grpc.FetchContext;
-import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.grpc.GrpcReadDependencies;
+import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.OverloadErrors;
 import dev.weir.broker.net.RecordProtos;
 import dev.weir.record.Record;
@@ -69,12 +69,12 @@ final class RecordSearchCall {
     /// The size limit of a response, which its last record may exceed.
     private static final long MAX_FOUND_BYTES = 2 << 20;
 
-    private final FetchContext context;
+    private final GrpcReadDependencies context;
     private final SearchRequest request;
     private final RecordSearchFilter filter;
     private final Partition replica;
     private final PartitionErrors errors;
-    private final FetchMemory.Lease memory;
+    private final FetchMemoryLimiter.Lease memory;
     private final Consumer<SearchResponse> onResponse;
     private final Consumer<ApiError> onRejected;
     private final AtomicBoolean isCancelled = new AtomicBoolean();
@@ -114,11 +114,11 @@ final class RecordSearchCall {
     private long oldestMs = Long.MAX_VALUE;
 
     RecordSearchCall(
-            FetchContext context,
+            GrpcReadDependencies context,
             SearchRequest request,
             Partition replica,
             PartitionErrors errors,
-            FetchMemory.Lease memory,
+            FetchMemoryLimiter.Lease memory,
             Consumer<SearchResponse> onResponse,
             Consumer<ApiError> onRejected) {
         this.context = context;

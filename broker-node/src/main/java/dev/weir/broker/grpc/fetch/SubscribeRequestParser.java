@@ -6,10 +6,10 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.fetch.FetchSubscription;
-import dev.weir.broker.grpc.FetchContext;
+import dev.weir.broker.grpc.GrpcReadDependencies;
 import dev.weir.broker.net.TopicRefs;
-import dev.weir.broker.routing.PartitionRouter;
-import dev.weir.broker.routing.ReadStart;
+import dev.weir.broker.routing.ReadStartPosition;
+import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.routing.StartPositionProtos;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
@@ -24,9 +24,9 @@ final class SubscribeRequestParser {
     private SubscribeRequestParser() {}
 
     /// Parses the start position. A negative offset is rejected without contacting the leader.
-    private static ReadStart start(Subscribe request) {
+    private static ReadStartPosition start(Subscribe request) {
         var start = StartPositionProtos.fromProto("start", request.getStart());
-        if (start instanceof ReadStart.At(long offset) && offset < 0) {
+        if (start instanceof ReadStartPosition.At(long offset) && offset < 0) {
             throw new ApiException(
                     ApiError.of(
                             ErrorReason.OFFSET_OUT_OF_RANGE,
@@ -41,7 +41,7 @@ final class SubscribeRequestParser {
     /// @throws ApiException if the request is invalid or unauthorized, or the stream has reached
     ///   its subscription limit
     static FetchSubscription parse(
-            Subscribe request, FetchContext context, RequestContext caller, int count) {
+            Subscribe request, GrpcReadDependencies context, RequestContext caller, int count) {
         if (count >= context.limits().maxSubscriptions()) {
             throw new ApiException(subscriptionLimitError(context.limits().maxSubscriptions()));
         }
@@ -52,7 +52,7 @@ final class SubscribeRequestParser {
         }
         var topic =
                 context.router().topic(TopicRefs.key(request.getTopic()), caller, Operation.READ);
-        int partition = PartitionRouter.partition(topic, request.getPartition());
+        int partition = RequestPartitionResolver.partition(topic, request.getPartition());
         var epoch =
                 request.hasLeaderEpoch()
                         ? OptionalInt.of(request.getLeaderEpoch())

@@ -8,11 +8,11 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.InternalErrors;
 import dev.weir.broker.error.PartitionErrors;
 import dev.weir.broker.error.StreamErrors;
-import dev.weir.broker.grpc.FetchContext;
-import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.grpc.GrpcReadDependencies;
+import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.limits.OverloadErrors;
-import dev.weir.broker.routing.ReadStart;
+import dev.weir.broker.routing.ReadStartPosition;
 import dev.weir.broker.routing.StartPositionProtos;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
@@ -40,9 +40,9 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
     private static final int MAX_RECORDS = 10_000;
     private static final int MAX_WAIT_MS = 30_000;
 
-    private final FetchContext context;
+    private final GrpcReadDependencies context;
     private final ReadRequest request;
-    private final FetchMemory.Lease memory;
+    private final FetchMemoryLimiter.Lease memory;
     private final Consumer<ReadResponse> onResponse;
     private final Partition replica;
     private final OptionalInt leaderEpoch;
@@ -63,11 +63,11 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
     record CallContext(
             Partition replica,
             PartitionErrors errors,
-            FetchMemory.Lease memory,
+            FetchMemoryLimiter.Lease memory,
             Consumer<ReadResponse> onResponse,
             Consumer<ApiError> onRejected) {}
 
-    UnaryReadCall(FetchContext context, ReadRequest request, CallContext callContext) {
+    UnaryReadCall(GrpcReadDependencies context, ReadRequest request, CallContext callContext) {
         this.context = context;
         this.request = request;
         this.memory = callContext.memory;
@@ -92,14 +92,14 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
     /// @throws ApiException if the start position is missing or negative
     void start() {
         switch (StartPositionProtos.fromProto("start", request.getStart())) {
-            case ReadStart.Lookup(var query) ->
+            case ReadStartPosition.Lookup(var query) ->
                     replica.listOffsets(query, leaderEpoch, this::onFound);
-            case ReadStart.At(long offset) when offset < 0 -> {
+            case ReadStartPosition.At(long offset) when offset < 0 -> {
                 var status = replica.status();
                 throw new ApiException(
                         errors.outOfRange(offset, status.logStartOffset(), status.highWatermark()));
             }
-            case ReadStart.At(long offset) -> fetch(offset, request.getMaxWaitMs() > 0);
+            case ReadStartPosition.At(long offset) -> fetch(offset, request.getMaxWaitMs() > 0);
         }
     }
 
@@ -178,7 +178,7 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
     /// deleted before it is read. Returns whether a lookup was started.
     private boolean retryStartLookup() {
         if (StartPositionProtos.fromProto("start", request.getStart())
-                        instanceof ReadStart.Lookup(var query)
+                        instanceof ReadStartPosition.Lookup(var query)
                 && remainingStartLookups.getAndDecrement() > 0) {
             replica.listOffsets(query, leaderEpoch, this::onFound);
             return true;

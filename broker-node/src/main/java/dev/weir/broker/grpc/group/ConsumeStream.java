@@ -6,7 +6,7 @@ import dev.weir.api.v1.ConsumeResponse;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.InternalErrors;
 import dev.weir.broker.error.StreamErrors;
-import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.security.Principal;
@@ -80,7 +80,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
 
     /// Counts a held batch that exceeds the stream's credit, and the next one, which the member
     /// reads ahead.
-    private final FetchMemory.Lease memory;
+    private final FetchMemoryLimiter.Lease memory;
 
     private final ConsumeBatchBuffer buffered;
     private final ArrayDeque<Delivery> unprocessed = new ArrayDeque<>();

@@ -6,9 +6,9 @@ import dev.weir.api.v1.ConsumeResponse;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.grpc.FetchContext;
+import dev.weir.broker.grpc.GrpcReadDependencies;
 import dev.weir.broker.grpc.InProcessGrpcServer;
-import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.security.Principal;
@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
 public record ConsumeStreamFactory(
         InProcessGrpcServer inProcessServer,
         MemoryBudget memory,
-        FetchMemory largeBatches,
-        FetchContext context) {
+        FetchMemoryLimiter largeBatches,
+        GrpcReadDependencies context) {
 
     StreamObserver<ConsumeRequest> open(
             ServerCallStreamObserver<ConsumeResponse> call, Principal principal) {

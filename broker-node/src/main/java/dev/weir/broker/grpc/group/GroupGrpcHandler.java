@@ -18,11 +18,11 @@ import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.group.GroupAdminService;
 import dev.weir.broker.group.GroupRouter;
 import dev.weir.broker.grpc.CallerInterceptor;
-import dev.weir.broker.grpc.FetchContext;
+import dev.weir.broker.grpc.GrpcReadDependencies;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.net.TopicRefs;
-import dev.weir.broker.security.PartitionKey;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.RequestedPartition;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -36,7 +36,7 @@ import java.util.concurrent.CompletionStage;
 public final class GroupGrpcHandler extends GroupServiceGrpc.GroupServiceImplBase {
 
     private final GroupRouter routes;
-    private final FetchContext context;
+    private final GrpcReadDependencies context;
     private final UnaryCallExecutor unary;
     private final GroupAdminService admin;
     private final @Nullable ConsumeStreamFactory consumeStreams;
@@ -48,7 +48,7 @@ public final class GroupGrpcHandler extends GroupServiceGrpc.GroupServiceImplBas
     public GroupGrpcHandler(
             GroupRouter routes,
             GroupAdminService admin,
-            FetchContext context,
+            GrpcReadDependencies context,
             UnaryCallExecutor unary,
             @Nullable ConsumeStreamFactory consumeStreams) {
         this.consumeStreams = consumeStreams;
@@ -112,8 +112,8 @@ public final class GroupGrpcHandler extends GroupServiceGrpc.GroupServiceImplBas
                 .thenApply(_ -> CommitOffsetsResponse.getDefaultInstance());
     }
 
-    private static PartitionKey partition(TopicRef topic, int number) {
-        return new PartitionKey(TopicRefs.key(topic), number);
+    private static RequestedPartition partition(TopicRef topic, int number) {
+        return new RequestedPartition(TopicRefs.key(topic), number);
     }
 
     @Override

@@ -8,15 +8,15 @@ import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.group.CoordinatorResponseListener;
 import dev.weir.broker.group.GroupApiErrors;
 import dev.weir.broker.group.GroupCoordinator;
-import dev.weir.broker.group.GroupListener;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.net.TopicRefs;
-import dev.weir.broker.security.TopicKey;
+import dev.weir.broker.security.RequestedTopic;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.SerialExecutor;
 import dev.weir.metadata.image.ClusterImage;
@@ -36,7 +36,7 @@ import java.util.function.Supplier;
 ///
 /// Requests and coordinator callbacks arrive on different threads and are serialized by a
 /// [SerialExecutor].
-final class GroupMemberStream implements StreamObserver<JoinRequest>, GroupListener {
+final class GroupMemberStream implements StreamObserver<JoinRequest>, CoordinatorResponseListener {
 
     /// A member never needs more, because it can combine several commits into one.
     private static final int MAX_PENDING_COMMITS = 64;
@@ -135,8 +135,8 @@ final class GroupMemberStream implements StreamObserver<JoinRequest>, GroupListe
 
     private Optional<UUID> topicId(TopicRef ref) {
         return switch (TopicRefs.key(ref)) {
-            case TopicKey.ById(var id) -> Optional.of(id);
-            case TopicKey.ByName(var name) ->
+            case RequestedTopic.ById(var id) -> Optional.of(id);
+            case RequestedTopic.ByName(var name) ->
                     image.get().topics().topic(name).map(TopicImage::topicId);
         };
     }

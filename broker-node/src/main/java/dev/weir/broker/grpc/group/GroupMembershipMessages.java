@@ -18,8 +18,8 @@ import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.group.core.GroupSubscription;
 import dev.weir.broker.group.core.MemberClientInfo;
-import dev.weir.broker.limits.core.BoundedPattern;
-import dev.weir.broker.limits.core.PatternResult;
+import dev.weir.broker.limits.core.BoundedRegex;
+import dev.weir.broker.limits.core.PatternCompileResult;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.metadata.codec.MetadataProtoConverter;
@@ -104,8 +104,8 @@ public final class GroupMembershipMessages {
         }
         requested.getTopicsList().forEach(TopicErrors::requireName);
         requireText("subscription.topic_pattern", requested.getTopicPattern());
-        if (BoundedPattern.compile(requested.getTopicPattern())
-                instanceof PatternResult.Rejected(var reason)) {
+        if (BoundedRegex.compile(requested.getTopicPattern())
+                instanceof PatternCompileResult.Rejected(var reason)) {
             throw new ApiException(ApiError.badField("subscription.topic_pattern", reason));
         }
         requireText("subscription.rack", requested.getRack());

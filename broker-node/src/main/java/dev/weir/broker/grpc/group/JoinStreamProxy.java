@@ -11,7 +11,7 @@ import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.error.StreamErrors;
 import dev.weir.broker.group.GroupApiErrors;
 import dev.weir.broker.group.GroupRouter;
-import dev.weir.broker.grpc.FetchContext;
+import dev.weir.broker.grpc.GrpcReadDependencies;
 import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.net.ForwardingHeaders;
@@ -21,7 +21,7 @@ import dev.weir.broker.routing.core.LeaderRetryPolicy.Step;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.security.TopicKey;
+import dev.weir.broker.security.RequestedTopic;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.SerialExecutor;
 import dev.weir.mailbox.StreamTimer;
@@ -54,7 +54,7 @@ final class JoinStreamProxy implements StreamObserver<JoinRequest>, OpenStreamRe
     private static final long ROUTE_BACKOFF_MS = 100;
 
     private final GroupRouter routes;
-    private final FetchContext context;
+    private final GrpcReadDependencies context;
     private final RequestContext caller;
     private final ServerCallStreamObserver<JoinResponse> call;
     private final SerialExecutor serialExecutor = new SerialExecutor(Runnable::run);
@@ -71,7 +71,7 @@ final class JoinStreamProxy implements StreamObserver<JoinRequest>, OpenStreamRe
 
     JoinStreamProxy(
             GroupRouter routes,
-            FetchContext context,
+            GrpcReadDependencies context,
             RequestContext caller,
             ServerCallStreamObserver<JoinResponse> call) {
         this.routes = routes;
@@ -185,7 +185,7 @@ final class JoinStreamProxy implements StreamObserver<JoinRequest>, OpenStreamRe
                         || !join.getSubscription().getTopicPattern().isEmpty();
         for (var name : join.getSubscription().getTopicsList()) {
             try {
-                context.router().topic(new TopicKey.ByName(name), caller, Operation.READ);
+                context.router().topic(new RequestedTopic.ByName(name), caller, Operation.READ);
                 hasReadableTopic = true;
             } catch (ApiException e) {
                 if (e.error().reason() != ErrorReason.UNKNOWN_TOPIC_OR_PARTITION) {

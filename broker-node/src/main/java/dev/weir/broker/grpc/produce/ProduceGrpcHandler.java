@@ -34,12 +34,14 @@ import java.util.concurrent.RejectedExecutionException;
 /// allocation. Never blocks; encoding and decompression run on worker threads.
 public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceImplBase {
 
-    private final ProduceContext context;
+    private final GrpcProduceDependencies context;
     private final AccessControl access;
     private final ProducerIdAllocator producerIds;
 
     public ProduceGrpcHandler(
-            ProduceContext context, AccessControl access, ProducerIdAllocator producerIds) {
+            GrpcProduceDependencies context,
+            AccessControl access,
+            ProducerIdAllocator producerIds) {
         this.context = context;
         this.access = access;
         this.producerIds = producerIds;

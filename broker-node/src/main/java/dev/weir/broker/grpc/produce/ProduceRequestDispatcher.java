@@ -5,15 +5,15 @@ import dev.weir.api.v1.ProduceRequest;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.InternalErrors;
-import dev.weir.broker.grpc.produce.RecordSetEncoder.Partitioner;
+import dev.weir.broker.grpc.produce.ProtoRecordBatchEncoder.Partitioner;
 import dev.weir.broker.limits.ParsedRequestLimits;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.net.WritableBytes;
-import dev.weir.broker.produce.BatchListener;
+import dev.weir.broker.produce.ProduceBatchListener;
 import dev.weir.broker.produce.ProduceService;
 import dev.weir.broker.produce.ProduceSession;
-import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.record.RecordBatchFormat;
 import dev.weir.replica.core.Acks;
@@ -29,11 +29,11 @@ import java.util.OptionalInt;
 public final class ProduceRequestDispatcher {
 
     private final ProduceService produceService;
-    private final RecordSetEncoder encoder;
+    private final ProtoRecordBatchEncoder encoder;
     private final RequestMeters meters;
 
     public ProduceRequestDispatcher(
-            ProduceService produceService, RecordSetEncoder encoder, RequestMeters meters) {
+            ProduceService produceService, ProtoRecordBatchEncoder encoder, RequestMeters meters) {
         this.produceService = produceService;
         this.encoder = encoder;
         this.meters = meters;
@@ -119,7 +119,7 @@ public final class ProduceRequestDispatcher {
                 partition,
                 batch,
                 options,
-                new BatchListener() {
+                new ProduceBatchListener() {
                     @Override
                     public void onBytesReleased() {
                         callback.onBytesReleased();
@@ -154,7 +154,8 @@ public final class ProduceRequestDispatcher {
         }
         var fixed =
                 request.hasPartition()
-                        ? OptionalInt.of(PartitionRouter.partition(topic, request.getPartition()))
+                        ? OptionalInt.of(
+                                RequestPartitionResolver.partition(topic, request.getPartition()))
                         : OptionalInt.empty();
         int count = topic.partitions().size();
         var placement = new Partitioner(fixed, count, produceService.keylessPartition(topic));

@@ -45,7 +45,7 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
 
     private static final int UNSET = -1;
 
-    private final ProduceContext context;
+    private final GrpcProduceDependencies context;
     private final ServerCallStreamObserver<ProduceResponse> call;
     private final StreamOutbox<ProduceResponse> outbox;
     private final SerialExecutor encoding;
@@ -63,7 +63,7 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
     private boolean stopping;
 
     ProduceStream(
-            ProduceContext context,
+            GrpcProduceDependencies context,
             RequestContext caller,
             ServerCallStreamObserver<ProduceResponse> call) {
         this.context = context;

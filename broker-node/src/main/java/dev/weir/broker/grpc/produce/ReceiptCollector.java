@@ -5,8 +5,8 @@ import dev.weir.api.v1.Receipt;
 import dev.weir.api.v1.RecordPosition;
 import dev.weir.api.v1.RecordSet;
 import dev.weir.broker.error.ApiError;
-import dev.weir.broker.grpc.produce.RecordSetEncoder.EncodedBatch;
-import dev.weir.broker.produce.BatchListener;
+import dev.weir.broker.grpc.produce.ProtoRecordBatchEncoder.EncodedBatch;
+import dev.weir.broker.produce.ProduceBatchListener;
 
 import org.jspecify.annotations.Nullable;
 
@@ -55,8 +55,8 @@ final class ReceiptCollector {
     }
 
     /// Returns the listener for the batch at `index`.
-    BatchListener listener(int index) {
-        return new BatchListener() {
+    ProduceBatchListener listener(int index) {
+        return new ProduceBatchListener() {
             @Override
             public void onStored(dev.weir.replica.core.ProduceReceipt receipt) {
                 int partition = batches.get(index).partition();

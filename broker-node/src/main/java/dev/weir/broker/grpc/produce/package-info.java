@@ -2,8 +2,8 @@
 
 /// The gRPC handlers of `ProduceService`. [ProduceGrpcHandler] is the entry point, and
 /// [ProduceStream] owns a stream's flow-control credit and response order.
-/// [ProduceRequestDispatcher] passes batches to the produce service, after [RecordSetEncoder] has
-/// encoded any structured (protobuf) records.
+/// [ProduceRequestDispatcher] passes batches to the produce service, after
+/// [ProtoRecordBatchEncoder] has encoded any structured (protobuf) records.
 @NullMarked
 package dev.weir.broker.grpc.produce;
 

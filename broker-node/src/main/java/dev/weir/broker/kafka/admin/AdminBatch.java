@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
+import dev.weir.broker.kafka.AsyncResultCollector;
 import dev.weir.broker.kafka.KafkaCall;
-import dev.weir.broker.kafka.ResponseCollector;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.mailbox.StreamTimer;
 
@@ -53,7 +53,7 @@ record AdminBatch<P, R>(
         call.runBlocking(
                 () -> {
                     var _ =
-                            ResponseCollector.<P, R>collect(call, parts, this::start)
+                            AsyncResultCollector.<P, R>collect(call, parts, this::start)
                                     .thenAccept(next)
                                     .exceptionally(failure -> onInternalError(call, failure));
                 });

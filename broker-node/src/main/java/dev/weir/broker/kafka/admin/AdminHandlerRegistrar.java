@@ -2,7 +2,7 @@
 package dev.weir.broker.kafka.admin;
 
 import dev.weir.broker.admin.AdminServices;
-import dev.weir.broker.admin.QuorumReplicationService;
+import dev.weir.broker.admin.QuorumProgressService;
 import dev.weir.broker.admin.ReplicaDiskUsageService;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
@@ -49,7 +49,7 @@ public record AdminHandlerRegistrar(
         AccessControl access,
         KafkaClusterView node,
         ReplicaDiskUsageService usages,
-        QuorumReplicationService quorum,
+        QuorumProgressService quorum,
         List<Path> directories) {
 
     public void register(KafkaHandlerRegistry handlers) {

@@ -6,7 +6,7 @@ import dev.weir.broker.admin.TopicAdminService.AlterRequest;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
-import dev.weir.broker.security.TopicKey;
+import dev.weir.broker.security.RequestedTopic;
 
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
@@ -76,7 +76,7 @@ public final class CreatePartitionsHandler implements KafkaApiHandler<CreatePart
                 new AlterRequest(
                         OptionalInt.of(topic.count()), new TreeMap<>(), request.validateOnly());
         return topics.alter(
-                        new TopicKey.ByName(topic.name()),
+                        new RequestedTopic.ByName(topic.name()),
                         requested,
                         AdminBatch.caller(call, request.timeoutMs()))
                 .thenApply(

@@ -2,7 +2,7 @@
 package dev.weir.broker.kafka.admin;
 
 import dev.weir.broker.admin.AdminServices;
-import dev.weir.broker.admin.CommittedChange;
+import dev.weir.broker.admin.CommittedCommandResult;
 import dev.weir.broker.admin.TopicAdminService.NewTopic;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
@@ -98,7 +98,7 @@ public final class CreateTopicsHandler implements KafkaApiHandler<CreateTopicsRe
     }
 
     private CreatableTopicResult result(
-            CommittedChange<TopicCreatedOrAltered> created, Map<String, String> overrides) {
+            CommittedCommandResult<TopicCreatedOrAltered> created, Map<String, String> overrides) {
         var partitions = created.result().partitions();
         int replicas = partitions.getFirst().replicas().size();
         return new CreatableTopicResult()

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
+import dev.weir.broker.admin.DeleteRecordsOutcome;
 import dev.weir.broker.admin.DeleteRecordsService;
 import dev.weir.broker.admin.DeleteRecordsService.PartitionRequest;
-import dev.weir.broker.admin.DeletionOutcome;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
-import dev.weir.broker.routing.ReadStart;
-import dev.weir.broker.security.PartitionKey;
+import dev.weir.broker.routing.ReadStartPosition;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.security.TopicKey;
+import dev.weir.broker.security.RequestedPartition;
+import dev.weir.broker.security.RequestedTopic;
 
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsResponseData;
@@ -50,10 +50,13 @@ public final class DeleteRecordsHandler implements KafkaApiHandler<DeleteRecords
                                 .setPartitionIndex(partition.getKey())
                                 .setLowWatermark(-1);
                 topicResult.partitions().add(result);
-                var key = new PartitionKey(new TopicKey.ByName(topic.getKey()), partition.getKey());
+                var key =
+                        new RequestedPartition(
+                                new RequestedTopic.ByName(topic.getKey()), partition.getKey());
                 parts.add(
                         new PartitionDeletion(
-                                new PartitionRequest(key, new ReadStart.At(partition.getValue())),
+                                new PartitionRequest(
+                                        key, new ReadStartPosition.At(partition.getValue())),
                                 result));
             }
         }
@@ -119,11 +122,11 @@ public final class DeleteRecordsHandler implements KafkaApiHandler<DeleteRecords
                         });
     }
 
-    private static void fill(DeleteRecordsPartitionResult result, DeletionOutcome outcome) {
+    private static void fill(DeleteRecordsPartitionResult result, DeleteRecordsOutcome outcome) {
         switch (outcome) {
-            case DeletionOutcome.Deleted deleted ->
+            case DeleteRecordsOutcome.Deleted deleted ->
                     result.setLowWatermark(deleted.logStartOffset());
-            case DeletionOutcome.Rejected rejected ->
+            case DeleteRecordsOutcome.Rejected rejected ->
                     result.setErrorCode(KafkaAdminError.of(rejected.error()).code());
         }
     }
@@ -136,7 +139,7 @@ public final class DeleteRecordsHandler implements KafkaApiHandler<DeleteRecords
         // The service rejects an offset below -1 as malformed; for Kafka it is out of range.
         boolean isOutOfRange =
                 error.error() == Errors.INVALID_REQUEST
-                        && part.request().before() instanceof ReadStart.At(long offset)
+                        && part.request().before() instanceof ReadStartPosition.At(long offset)
                         && offset < -1;
         part.result()
                 .setErrorCode(

@@ -6,7 +6,7 @@ import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.security.TopicKey;
+import dev.weir.broker.security.RequestedTopic;
 
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
@@ -87,10 +87,10 @@ public final class DeleteTopicsHandler implements KafkaApiHandler<DeleteTopicsRe
                         .toList();
     }
 
-    private static TopicKey key(DeleteTopicState topic) {
+    private static RequestedTopic key(DeleteTopicState topic) {
         return topic.name() == null
-                ? new TopicKey.ById(KafkaUuids.toJava(topic.topicId()))
-                : new TopicKey.ByName(topic.name());
+                ? new RequestedTopic.ById(KafkaUuids.toJava(topic.topicId()))
+                : new RequestedTopic.ByName(topic.name());
     }
 
     private static DeletableTopicResult errorResult(DeleteTopicState topic, KafkaAdminError error) {

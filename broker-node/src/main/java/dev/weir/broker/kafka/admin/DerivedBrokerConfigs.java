@@ -4,7 +4,7 @@ package dev.weir.broker.kafka.admin;
 import dev.weir.broker.admin.EffectiveConfigValue;
 import dev.weir.broker.group.OffsetsTopic;
 import dev.weir.broker.group.classic.core.ClassicGroupSettings;
-import dev.weir.broker.group.core.GroupSettings;
+import dev.weir.broker.group.core.GroupCoordinatorSettings;
 import dev.weir.metadata.config.ConfigKey;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.ConfigResolver.Source;
@@ -55,10 +55,10 @@ final class DerivedBrokerConfigs {
                             ClassicGroupSettings.MAX_SESSION_TIMEOUT_MS),
                     constant(
                             "group.initial.rebalance.delay.ms",
-                            GroupSettings.INITIAL_REBALANCE_DELAY_MS),
+                            GroupCoordinatorSettings.INITIAL_REBALANCE_DELAY_MS),
                     constant(
                             "group.consumer.session.timeout.ms",
-                            GroupSettings.CONSUMER_SESSION_TIMEOUT_MS),
+                            GroupCoordinatorSettings.CONSUMER_SESSION_TIMEOUT_MS),
                     constant(
                             "group.consumer.min.session.timeout.ms",
                             range(GroupConfigKeys.SESSION_TIMEOUT_MS).min()),

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.admin.QuorumReplicationService;
-import dev.weir.broker.admin.QuorumReplicationService.Description;
+import dev.weir.broker.admin.QuorumProgressService;
+import dev.weir.broker.admin.QuorumProgressService.Description;
 import dev.weir.broker.config.HostPort;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
@@ -32,9 +32,9 @@ public final class DescribeQuorumHandler implements KafkaApiHandler<DescribeQuor
     /// The first version whose response includes directory ids and voter endpoints.
     private static final int FIRST_WITH_NODES = 2;
 
-    private final QuorumReplicationService quorum;
+    private final QuorumProgressService quorum;
 
-    public DescribeQuorumHandler(QuorumReplicationService quorum) {
+    public DescribeQuorumHandler(QuorumProgressService quorum) {
         this.quorum = quorum;
     }
 

@@ -9,7 +9,7 @@ import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
-import dev.weir.broker.security.TopicKey;
+import dev.weir.broker.security.RequestedTopic;
 import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
@@ -117,7 +117,10 @@ public final class DescribeTopicPartitionsHandler
         try {
             var topic =
                     access.resolveTopic(
-                            image, new TopicKey.ByName(name), call.caller(), Operation.DESCRIBE);
+                            image,
+                            new RequestedTopic.ByName(name),
+                            call.caller(),
+                            Operation.DESCRIBE);
             response.setTopicId(KafkaUuids.toKafka(topic.topicId()));
             int end = Math.min(topic.partitions().size(), from + limit);
             for (int index = from; index < end; index++) {

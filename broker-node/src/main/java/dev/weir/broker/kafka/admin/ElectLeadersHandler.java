@@ -9,8 +9,8 @@ import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
-import dev.weir.broker.security.PartitionKey;
-import dev.weir.broker.security.TopicKey;
+import dev.weir.broker.security.RequestedPartition;
+import dev.weir.broker.security.RequestedTopic;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
 import dev.weir.metadata.image.TopicImage;
@@ -78,8 +78,8 @@ public final class ElectLeadersHandler implements KafkaApiHandler<ElectLeadersRe
 
     /// Returns the requested partitions that exist. An unknown partition gets its own error and
     /// does not prevent the other elections.
-    private List<PartitionKey> existingPartitions(ElectLeadersRequestData request) {
-        var partitions = new ArrayList<PartitionKey>();
+    private List<RequestedPartition> existingPartitions(ElectLeadersRequestData request) {
+        var partitions = new ArrayList<RequestedPartition>();
         if (request.topicPartitions() == null) {
             return partitions;
         }
@@ -92,7 +92,9 @@ public final class ElectLeadersHandler implements KafkaApiHandler<ElectLeadersRe
                             .orElse(0);
             for (int number : topic.partitions()) {
                 if (number >= 0 && number < count) {
-                    partitions.add(new PartitionKey(new TopicKey.ByName(topic.topic()), number));
+                    partitions.add(
+                            new RequestedPartition(
+                                    new RequestedTopic.ByName(topic.topic()), number));
                 }
             }
         }

@@ -5,7 +5,7 @@ import dev.weir.broker.admin.ConfigAdminService.Scope;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.kafka.KafkaClusterView;
-import dev.weir.broker.security.TopicKey;
+import dev.weir.broker.security.RequestedTopic;
 
 /// The topic, broker or group that a Kafka config request refers to, like Kafka's `ConfigResource`.
 ///
@@ -24,7 +24,7 @@ record KafkaConfigResource(byte type, String name) {
     ///   broker
     Scope scope(KafkaClusterView node) {
         return switch (type) {
-            case TOPIC -> new Scope.Topic(new TopicKey.ByName(name));
+            case TOPIC -> new Scope.Topic(new RequestedTopic.ByName(name));
             case BROKER -> name.isEmpty() ? new Scope.Cluster() : new Scope.Broker(broker(node));
             case GROUP -> new Scope.Group(name);
             default ->

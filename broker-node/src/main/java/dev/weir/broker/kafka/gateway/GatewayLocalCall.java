@@ -3,7 +3,7 @@ package dev.weir.broker.kafka.gateway;
 
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.gateway.NodeRequest.Reply;
-import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.security.RequestContext;
 
 import io.netty.channel.EventLoop;
@@ -97,12 +97,12 @@ final class GatewayLocalCall implements KafkaCall {
     }
 
     @Override
-    public FetchMemory fetchMemory() {
+    public FetchMemoryLimiter fetchMemory() {
         return outer.fetchMemory();
     }
 
     @Override
-    public FetchMemory.Lease leaseFetchMemory() {
+    public FetchMemoryLimiter.Lease leaseFetchMemory() {
         return outer.leaseFetchMemory();
     }
 

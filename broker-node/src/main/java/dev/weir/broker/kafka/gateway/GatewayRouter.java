@@ -7,7 +7,7 @@ import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaHandlerRegistry;
 import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.kafka.gateway.NodeRequest.Reply;
-import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.metadata.image.TopicImage;
 
@@ -113,7 +113,7 @@ public record GatewayRouter(
     /// @param leases supplies memory leases for fetch responses; `null` if the connection is not
     ///   used for fetches
     Optional<UpstreamConnection> open(
-            int node, KafkaCall call, @Nullable Supplier<FetchMemory.Lease> leases) {
+            int node, KafkaCall call, @Nullable Supplier<FetchMemoryLimiter.Lease> leases) {
         return cluster.image()
                 .brokers()
                 .broker(node)

@@ -3,7 +3,7 @@ package dev.weir.broker.kafka.gateway;
 
 import dev.weir.broker.dns.NonBlockingResolverGroup;
 import dev.weir.broker.kafka.gateway.NodeRequest.Reply;
-import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.kafka.KafkaFrameCodec;
 import dev.weir.metadata.common.Endpoint;
 
@@ -55,7 +55,7 @@ final class UpstreamConnection implements AutoCloseable {
             EventLoop loop,
             Class<? extends Channel> type,
             Endpoint node,
-            @Nullable Supplier<FetchMemory.Lease> leases) {
+            @Nullable Supplier<FetchMemoryLimiter.Lease> leases) {
         var connecting =
                 new Bootstrap()
                         .group(loop)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.gateway;
 
-import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.FetchMemoryLimiter;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -33,12 +33,12 @@ final class UpstreamResponseDecoder extends ChannelInboundHandlerAdapter {
     /// @param release must be run once, when the bytes are no longer used
     record Response(ByteBuffer bytes, Runnable release) {}
 
-    private final @Nullable Supplier<FetchMemory.Lease> leases;
+    private final @Nullable Supplier<FetchMemoryLimiter.Lease> leases;
     private final IntPredicate reserve;
     private final ArrayDeque<ByteBuf> inbound = new ArrayDeque<>();
     private int length;
     private int lengthBytes;
-    private FetchMemory.@Nullable Lease lease;
+    private FetchMemoryLimiter.@Nullable Lease lease;
     private @Nullable ByteBuf body;
 
     /// Creates a decoder.
@@ -47,7 +47,8 @@ final class UpstreamResponseDecoder extends ChannelInboundHandlerAdapter {
     ///   case they need not be released
     /// @param reserve used if `leases` is `null`: reserves memory for a response of the given
     ///   length and returns whether it fits
-    UpstreamResponseDecoder(@Nullable Supplier<FetchMemory.Lease> leases, IntPredicate reserve) {
+    UpstreamResponseDecoder(
+            @Nullable Supplier<FetchMemoryLimiter.Lease> leases, IntPredicate reserve) {
         this.reserve = reserve;
         this.leases = leases;
     }
@@ -110,7 +111,8 @@ final class UpstreamResponseDecoder extends ChannelInboundHandlerAdapter {
         ctx.fireChannelRead(new Response(frame.nioBuffer(), () -> release(frame, memory)));
     }
 
-    private static void release(@Nullable ByteBuf bytes, FetchMemory.@Nullable Lease memory) {
+    private static void release(
+            @Nullable ByteBuf bytes, FetchMemoryLimiter.@Nullable Lease memory) {
         if (bytes != null) {
             bytes.release();
         }

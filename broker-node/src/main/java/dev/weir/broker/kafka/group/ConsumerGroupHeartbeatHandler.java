@@ -11,8 +11,8 @@ import dev.weir.broker.group.core.SubscriptionUpdate;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaUuids;
-import dev.weir.broker.limits.core.BoundedPattern;
-import dev.weir.broker.limits.core.PatternResult;
+import dev.weir.broker.limits.core.BoundedRegex;
+import dev.weir.broker.limits.core.PatternCompileResult;
 import dev.weir.common.TopicIdPartition;
 
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
@@ -60,7 +60,8 @@ public final class ConsumerGroupHeartbeatHandler
         }
         var regex = request.subscribedTopicRegex();
         if (regex != null
-                && BoundedPattern.compile(regex) instanceof PatternResult.Rejected(var reason)) {
+                && BoundedRegex.compile(regex)
+                        instanceof PatternCompileResult.Rejected(var reason)) {
             call.respond(
                     errorResponse(Errors.INVALID_REGULAR_EXPRESSION)
                             .setErrorMessage("SubscribedTopicRegex " + reason));

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.group;
 
+import dev.weir.broker.kafka.AsyncResultCollector;
 import dev.weir.broker.kafka.KafkaCall;
-import dev.weir.broker.kafka.ResponseCollector;
 
 import org.apache.kafka.common.protocol.Errors;
 
@@ -27,7 +27,7 @@ final class MultiGroupRequests {
     private MultiGroupRequests() {}
 
     /// Runs `operation` for each element and returns the results in request order. See
-    /// [ResponseCollector#collect] for results that exceed the memory limit.
+    /// [AsyncResultCollector#collect] for results that exceed the memory limit.
     ///
     /// @param operation may throw if the service rejects the element
     /// @param onError builds the result for an element that failed
@@ -58,7 +58,7 @@ final class MultiGroupRequests {
             KafkaCall call, List<Q> batch, Function<Q, CompletableFuture<A>> resultOf) {
         // Duplicate elements share one result.
         var results = new HashMap<Q, CompletableFuture<A>>();
-        return ResponseCollector.<Q, A>collect(
+        return AsyncResultCollector.<Q, A>collect(
                 call, batch, each -> results.computeIfAbsent(each, resultOf));
     }
 

@@ -13,8 +13,8 @@ import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.kafka.KafkaUuids;
-import dev.weir.broker.security.PartitionKey;
-import dev.weir.broker.security.TopicKey;
+import dev.weir.broker.security.RequestedPartition;
+import dev.weir.broker.security.RequestedTopic;
 
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
@@ -77,15 +77,15 @@ public final class OffsetCommitHandler implements KafkaApiHandler<OffsetCommitRe
                         .thenAccept(call::respond);
     }
 
-    private static PartitionKey key(
+    private static RequestedPartition key(
             OffsetCommitRequestTopic topic,
             OffsetCommitRequestPartition partition,
             boolean isById) {
         var key =
                 isById
-                        ? new TopicKey.ById(KafkaUuids.toJava(topic.topicId()))
-                        : new TopicKey.ByName(topic.name());
-        return new PartitionKey(key, partition.partitionIndex());
+                        ? new RequestedTopic.ById(KafkaUuids.toJava(topic.topicId()))
+                        : new RequestedTopic.ByName(topic.name());
+        return new RequestedPartition(key, partition.partitionIndex());
     }
 
     private static CommittedOffset offset(OffsetCommitRequestPartition partition, long nowMs) {

@@ -6,9 +6,9 @@ import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaErrors;
-import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.Authorizer.Operation;
-import dev.weir.broker.security.TopicKey;
+import dev.weir.broker.security.RequestedTopic;
 import dev.weir.log.producer.ActiveProducer;
 
 import org.apache.kafka.common.message.DescribeProducersRequestData;
@@ -28,9 +28,9 @@ import java.util.concurrent.CompletableFuture;
 public final class DescribeProducersHandler
         implements KafkaApiHandler<DescribeProducersRequestData> {
 
-    private final PartitionRouter router;
+    private final RequestPartitionResolver router;
 
-    public DescribeProducersHandler(PartitionRouter router) {
+    public DescribeProducersHandler(RequestPartitionResolver router) {
         this.router = router;
     }
 
@@ -64,8 +64,9 @@ public final class DescribeProducersHandler
 
     private CompletableFuture<?> describe(String name, PartitionResponse result, KafkaCall call) {
         try {
-            var topic = router.topic(new TopicKey.ByName(name), call.caller(), Operation.READ);
-            int partition = PartitionRouter.partition(topic, result.partitionIndex());
+            var topic =
+                    router.topic(new RequestedTopic.ByName(name), call.caller(), Operation.READ);
+            int partition = RequestPartitionResolver.partition(topic, result.partitionIndex());
             var replica = router.replica(topic, partition, OptionalInt.empty());
             if (!replica.isLeader()) {
                 result.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());

@@ -5,7 +5,7 @@ import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.LeaderHintResolver;
 import dev.weir.broker.metrics.RequestMeters;
-import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.mailbox.StreamTimer;
 
 import org.apache.kafka.common.message.FetchRequestData;
@@ -31,7 +31,7 @@ public final class FetchHandler implements KafkaApiHandler<FetchRequestData> {
     ///
     /// @param memoryBytes the heap limit for cached fetch sessions
     public FetchHandler(
-            PartitionRouter router,
+            RequestPartitionResolver router,
             LeaderHintResolver leaders,
             StreamTimer timers,
             RequestMeters meters,

@@ -6,9 +6,9 @@ import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.kafka.LeaderHintResolver;
-import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.Authorizer.Operation;
-import dev.weir.broker.security.TopicKey;
+import dev.weir.broker.security.RequestedTopic;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.replica.Partition;
 
@@ -26,7 +26,7 @@ import java.util.OptionalInt;
 /// replica (KIP-392).
 ///
 /// Thread-safe.
-record FetchReplicaResolver(PartitionRouter router, LeaderHintResolver leaders) {
+record FetchReplicaResolver(RequestPartitionResolver router, LeaderHintResolver leaders) {
 
     /// The first version that names the leader in an error response.
     private static final int LEADER_HINT_VERSION = 16;
@@ -43,10 +43,10 @@ record FetchReplicaResolver(PartitionRouter router, LeaderHintResolver leaders) 
             var name = cached.key();
             var key =
                     Uuid.ZERO_UUID.equals(name.topicId())
-                            ? new TopicKey.ByName(name.topic())
-                            : new TopicKey.ById(KafkaUuids.toJava(name.topicId()));
+                            ? new RequestedTopic.ByName(name.topic())
+                            : new RequestedTopic.ById(KafkaUuids.toJava(name.topicId()));
             var topic = router.topic(key, call.caller(), Operation.READ);
-            int partition = PartitionRouter.partition(topic, name.partition());
+            int partition = RequestPartitionResolver.partition(topic, name.partition());
             var replica = router.replica(topic, partition, OptionalInt.empty());
             var error = LeaderEpochValidator.check(replica, cached.leaderEpoch(), !rack.isEmpty());
             if (error != Errors.NONE) {

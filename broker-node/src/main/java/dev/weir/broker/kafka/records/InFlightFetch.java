@@ -2,7 +2,7 @@
 package dev.weir.broker.kafka.records;
 
 import dev.weir.broker.kafka.KafkaCall;
-import dev.weir.broker.limits.FetchMemory;
+import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogSlice;
 
@@ -45,7 +45,7 @@ final class InFlightFetch {
     private final int maxBytes;
     private final LinkedHashSet<CachedPartition> touched = new LinkedHashSet<>();
     private final @Nullable ReadReplicaRedirectTracker redirects;
-    private final FetchMemory.Lease memory;
+    private final FetchMemoryLimiter.Lease memory;
 
     /// The size of the batches that are held for the response.
     private long heldBytes;

@@ -3,7 +3,7 @@ package dev.weir.broker.kafka.records;
 
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
-import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.OffsetQuery;
 
@@ -37,9 +37,9 @@ public final class ListOffsetsHandler implements KafkaApiHandler<ListOffsetsRequ
     private static final Map<Long, Integer> FIRST_VERSIONS =
             Map.of(-3L, 7, -4L, 8, -5L, 9, -6L, 11);
 
-    private final PartitionRouter router;
+    private final RequestPartitionResolver router;
 
-    public ListOffsetsHandler(PartitionRouter router) {
+    public ListOffsetsHandler(RequestPartitionResolver router) {
         this.router = router;
     }
 

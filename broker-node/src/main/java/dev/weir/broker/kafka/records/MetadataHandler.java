@@ -10,7 +10,7 @@ import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.kafka.admin.AuthorizedOperations;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
-import dev.weir.broker.security.TopicKey;
+import dev.weir.broker.security.RequestedTopic;
 import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
@@ -155,8 +155,8 @@ public final class MetadataHandler implements KafkaApiHandler<MetadataRequestDat
         try {
             var key =
                     isById
-                            ? new TopicKey.ById(KafkaUuids.toJava(requested.topicId()))
-                            : new TopicKey.ByName(name == null ? "" : name);
+                            ? new RequestedTopic.ById(KafkaUuids.toJava(requested.topicId()))
+                            : new RequestedTopic.ByName(name == null ? "" : name);
             return describe(access.resolveTopic(image, key, call.caller(), Operation.DESCRIBE));
         } catch (ApiException e) {
             // A request by id carries the default name "". Echoing it would make the Java client

@@ -3,7 +3,7 @@ package dev.weir.broker.kafka.records;
 
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
-import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.OffsetQuery;
 
@@ -19,9 +19,9 @@ public final class OffsetForLeaderEpochHandler
 
     private static final int NO_EPOCH = -1;
 
-    private final PartitionRouter router;
+    private final RequestPartitionResolver router;
 
-    public OffsetForLeaderEpochHandler(PartitionRouter router) {
+    public OffsetForLeaderEpochHandler(RequestPartitionResolver router) {
         this.router = router;
     }
 

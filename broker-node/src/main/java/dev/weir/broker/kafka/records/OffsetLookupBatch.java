@@ -5,9 +5,9 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.PartitionErrors;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaErrors;
-import dev.weir.broker.routing.PartitionRouter;
+import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.Authorizer.Operation;
-import dev.weir.broker.security.TopicKey;
+import dev.weir.broker.security.RequestedTopic;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.OffsetQuery;
 
@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// Lookups must be started from one thread. They may complete on any thread.
 final class OffsetLookupBatch {
 
-    private final PartitionRouter router;
+    private final RequestPartitionResolver router;
     private final KafkaCall call;
     private final ApiMessage response;
 
@@ -40,7 +40,7 @@ final class OffsetLookupBatch {
     /// Creates an empty batch.
     ///
     /// @param response filled in by the callbacks and sent when all lookups have completed
-    OffsetLookupBatch(PartitionRouter router, KafkaCall call, ApiMessage response) {
+    OffsetLookupBatch(RequestPartitionResolver router, KafkaCall call, ApiMessage response) {
         this.router = router;
         this.call = call;
         this.response = response;
@@ -52,8 +52,10 @@ final class OffsetLookupBatch {
     void lookUp(String name, int index, int epoch, OffsetQuery query, Callback callback) {
         remaining.incrementAndGet();
         try {
-            var topic = router.topic(new TopicKey.ByName(name), call.caller(), Operation.DESCRIBE);
-            int partition = PartitionRouter.partition(topic, index);
+            var topic =
+                    router.topic(
+                            new RequestedTopic.ByName(name), call.caller(), Operation.DESCRIBE);
+            int partition = RequestPartitionResolver.partition(topic, index);
             var replica = router.replica(topic, partition, OptionalInt.empty());
             var epochError = LeaderEpochValidator.check(replica, epoch, false);
             if (epochError != Errors.NONE) {

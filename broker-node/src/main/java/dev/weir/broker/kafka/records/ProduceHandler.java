@@ -12,11 +12,11 @@ import dev.weir.broker.kafka.LeaderHintResolver;
 import dev.weir.broker.kafka.LeaderHintResolver.Leader;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.metrics.RequestMeters;
-import dev.weir.broker.produce.BatchListener;
+import dev.weir.broker.produce.ProduceBatchListener;
 import dev.weir.broker.produce.ProduceService;
 import dev.weir.broker.produce.ProduceSession;
-import dev.weir.broker.routing.PartitionRouter;
-import dev.weir.broker.security.TopicKey;
+import dev.weir.broker.routing.RequestPartitionResolver;
+import dev.weir.broker.security.RequestedTopic;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.record.RecordBatchFormat;
@@ -109,7 +109,7 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
             KafkaCall call) {
         try {
             var topic = session.topic(batch.key);
-            PartitionRouter.partition(topic, batch.result.index());
+            RequestPartitionResolver.partition(topic, batch.result.index());
             var error = validate(batch, request, call.version());
             if (error != Errors.NONE) {
                 batch.complete(error);
@@ -138,10 +138,10 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
         return BatchFramingValidator.check(batch.bytes, version);
     }
 
-    private static TopicKey key(TopicProduceData topic) {
+    private static RequestedTopic key(TopicProduceData topic) {
         return Uuid.ZERO_UUID.equals(topic.topicId())
-                ? new TopicKey.ByName(topic.name())
-                : new TopicKey.ById(KafkaUuids.toJava(topic.topicId()));
+                ? new RequestedTopic.ByName(topic.name())
+                : new RequestedTopic.ById(KafkaUuids.toJava(topic.topicId()));
     }
 
     private static Acks acks(short acks) {
@@ -205,9 +205,9 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
     }
 
     /// One partition's batch in the request, and the listener for its outcome.
-    private final class PartitionBatch implements BatchListener {
+    private final class PartitionBatch implements ProduceBatchListener {
 
-        private final TopicKey key;
+        private final RequestedTopic key;
         private final PartitionProduceResponse result;
         private final PendingResponse pending;
 
@@ -219,7 +219,7 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
         private @Nullable TopicImage topic;
 
         PartitionBatch(
-                TopicKey key,
+                RequestedTopic key,
                 PartitionProduceData data,
                 PartitionProduceResponse result,
                 PendingResponse pending) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.explain.core;
 
+import dev.weir.broker.group.core.CoordinatorTimestamp;
 import dev.weir.broker.group.core.GroupSnapshot;
-import dev.weir.broker.group.core.GroupTime;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.core.LogBounds;
@@ -24,7 +24,7 @@ public record GroupFacts(
         ClusterImage image,
         Map<TopicIdPartition, LogBounds> bounds,
         EffectiveSetting offsetsRetention,
-        GroupTime now) {
+        CoordinatorTimestamp now) {
 
     /// Copies the bounds.
     public GroupFacts {

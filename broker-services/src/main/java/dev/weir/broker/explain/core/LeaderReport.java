@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.explain.core;
 
-import dev.weir.replica.core.ReplicaReport;
+import dev.weir.replica.core.ReplicaDiagnostics;
 
 /// The result of querying a partition's leader for `weir explain`: its replication and disk state,
 /// or the reason why that is unavailable.
@@ -15,7 +15,7 @@ public sealed interface LeaderReport {
     ///   retention; empty if it is reliable
     /// @param isCorrupt whether the leader's log has corrupt data
     record Available(
-            ReplicaReport report, long oldestFlushMs, String clockWarning, boolean isCorrupt)
+            ReplicaDiagnostics report, long oldestFlushMs, String clockWarning, boolean isCorrupt)
             implements LeaderReport {}
 
     /// The partition has no leader, or the leader did not respond.

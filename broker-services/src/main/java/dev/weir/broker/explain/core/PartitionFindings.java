@@ -4,8 +4,8 @@ package dev.weir.broker.explain.core;
 import dev.weir.broker.explain.core.Finding.Measure;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.replica.core.Durability;
+import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.core.ReplicaProgress;
-import dev.weir.replica.core.ReplicaReport;
 import dev.weir.replica.core.ReplicaRole;
 
 import java.util.ArrayList;
@@ -124,7 +124,7 @@ public final class PartitionFindings {
     }
 
     private static void addLeaderDiskFindings(
-            int leader, ReplicaReport report, List<Finding> findings) {
+            int leader, ReplicaDiagnostics report, List<Finding> findings) {
         if (report.role() instanceof ReplicaRole.Offline) {
             findings.add(directoryOffline(leader));
         }
@@ -184,7 +184,7 @@ public final class PartitionFindings {
     }
 
     private static Finding highWatermarkNotReady(
-            int leader, ReplicaReport report, long epochStart) {
+            int leader, ReplicaDiagnostics report, long epochStart) {
         return Finding.of(
                         FindingCode.HIGH_WATERMARK_NOT_READY,
                         List.of(leader),
@@ -260,12 +260,12 @@ public final class PartitionFindings {
     }
 
     /// Returns whether committing the record at `offset` is waiting for this replica.
-    static boolean isAwaited(ReplicaProgress replica, ReplicaReport report, long offset) {
+    static boolean isAwaited(ReplicaProgress replica, ReplicaDiagnostics report, long offset) {
         return replica.isInMaximalIsr() && replica.end(report.durability()).orElse(0) <= offset;
     }
 
     private static Finding delayedByLeader(
-            PartitionFacts facts, ReplicaReport report, long delayMs) {
+            PartitionFacts facts, ReplicaDiagnostics report, long delayMs) {
         int leader = facts.state().leader().orElseThrow();
         var finding =
                 Finding.of(
@@ -286,7 +286,7 @@ public final class PartitionFindings {
     }
 
     private static Finding delayedByFollower(
-            ReplicaProgress replica, ReplicaReport report, long delayMs) {
+            ReplicaProgress replica, ReplicaDiagnostics report, long delayMs) {
         int node = replica.nodeId();
         boolean hasAll = replica.appendedOffset().orElse(0) >= report.logEndOffset();
         String cause;
@@ -314,7 +314,7 @@ public final class PartitionFindings {
                                 + " replica.lag.time.max.ms");
     }
 
-    private static String describeUncommitted(ReplicaReport report) {
+    private static String describeUncommitted(ReplicaDiagnostics report) {
         long count = report.logEndOffset() - report.highWatermark();
         return FindingText.records(count)
                 + (count == 1 ? " is" : " are")

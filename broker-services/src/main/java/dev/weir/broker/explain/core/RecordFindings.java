@@ -4,8 +4,8 @@ package dev.weir.broker.explain.core;
 import dev.weir.broker.explain.core.Finding.Measure;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.replica.core.OffsetInspection;
+import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.core.ReplicaProgress;
-import dev.weir.replica.core.ReplicaReport;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +23,10 @@ public final class RecordFindings {
     /// @param content what the leader's log has at the offset, looked up after that report
     /// @return never empty
     public static List<Finding> of(
-            PartitionFacts facts, ReplicaReport report, long offset, OffsetInspection content) {
+            PartitionFacts facts,
+            ReplicaDiagnostics report,
+            long offset,
+            OffsetInspection content) {
         var offsetText = "offset " + offset;
         return switch (content) {
             case OffsetInspection.Stored(var batch, _) ->
@@ -84,7 +87,7 @@ public final class RecordFindings {
     }
 
     private static List<Finding> notCommitted(
-            PartitionFacts facts, ReplicaReport report, long offset) {
+            PartitionFacts facts, ReplicaDiagnostics report, long offset) {
         var awaitedNodes =
                 facts.isUnderMinIsr()
                         ? facts.outOfSync()

@@ -2,8 +2,8 @@
 package dev.weir.broker.explain.core;
 
 import dev.weir.broker.explain.core.Finding.Measure;
+import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.core.ReplicaProgress;
-import dev.weir.replica.core.ReplicaReport;
 
 import java.util.List;
 import java.util.Optional;
@@ -133,7 +133,7 @@ final class ReplicaFindings {
     }
 
     private static Finding lagging(
-            PartitionFacts facts, ReplicaReport report, ReplicaProgress replica) {
+            PartitionFacts facts, ReplicaDiagnostics report, ReplicaProgress replica) {
         int node = replica.nodeId();
         if (replica.leaderMissingOffset().isPresent()) {
             return ahead(facts, node, replica.leaderMissingOffset().getAsLong());

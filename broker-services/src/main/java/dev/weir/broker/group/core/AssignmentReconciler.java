@@ -94,7 +94,7 @@ final class AssignmentReconciler {
             updated.ifPresent(
                     next ->
                             result.writeAssignment(
-                                    new GroupRecord.MemberSaved(group, next), contents));
+                                    new GroupStateRecord.MemberSaved(group, next), contents));
             var current = updated.orElse(member);
             startRevocationTimeout(current, session, result);
             boolean shouldNotify = session.takeNeedsAssignment() || updated.isPresent();
@@ -121,8 +121,7 @@ final class AssignmentReconciler {
             return Optional.empty();
         }
         long epoch = member.epoch() + 1;
-        SortedMap<TopicIdPartition, PartitionOwnership> ownership =
-                new TreeMap<>(member.ownership());
+        SortedMap<TopicIdPartition, OwnershipEpochs> ownership = new TreeMap<>(member.ownership());
         ownership.replaceAll(
                 (partition, entry) ->
                         entry.isAssigned() && !memberTarget.contains(partition)
@@ -130,7 +129,7 @@ final class AssignmentReconciler {
                                 : entry);
         for (var partition : memberTarget) {
             if (contents.owner(partition).isEmpty()) {
-                ownership.put(partition, PartitionOwnership.assignedAt(epoch));
+                ownership.put(partition, OwnershipEpochs.assignedAt(epoch));
             }
         }
         boolean isSame = member.epoch() > 0 && ownership.equals(member.ownership());

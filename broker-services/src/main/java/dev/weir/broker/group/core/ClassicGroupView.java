@@ -44,9 +44,9 @@ record ClassicGroupView(ClassicGroupSnapshot group, ClusterImage image) {
 
     private GroupSnapshot.Member member(ClassicGroupSnapshot.Member snapshot) {
         var member = snapshot.state();
-        var ownership = new TreeMap<TopicIdPartition, PartitionOwnership>();
+        var ownership = new TreeMap<TopicIdPartition, OwnershipEpochs>();
         var entry =
-                new PartitionOwnership(
+                new OwnershipEpochs(
                         member.generation(), snapshot.isAwaited() ? member.generation() + 1L : 0);
         group.partitions(member)
                 .forEach(

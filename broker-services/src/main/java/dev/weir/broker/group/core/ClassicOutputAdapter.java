@@ -15,20 +15,20 @@ record ClassicOutputAdapter(String group, PersistentGroupState contents, Coordin
 
     @Override
     public void save(ClassicMember member) {
-        result.write(new GroupRecord.ClassicMemberSaved(group, member), contents);
+        result.write(new GroupStateRecord.ClassicMemberSaved(group, member), contents);
     }
 
     @Override
     public void remove(String memberId) {
-        result.write(new GroupRecord.ClassicMemberRemoved(group, memberId), contents);
+        result.write(new GroupStateRecord.ClassicMemberRemoved(group, memberId), contents);
     }
 
     @Override
     public void save(Generation generation) {
         result.write(
                 generation.equals(Generation.NONE)
-                        ? new GroupRecord.GenerationRemoved(group)
-                        : new GroupRecord.GenerationSaved(group, generation),
+                        ? new GroupStateRecord.GenerationRemoved(group)
+                        : new GroupStateRecord.GenerationSaved(group, generation),
                 contents);
     }
 

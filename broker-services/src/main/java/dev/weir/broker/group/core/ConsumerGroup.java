@@ -29,35 +29,35 @@ import java.util.function.Supplier;
 /// open or sends heartbeats ([HeartbeatMembers]).
 ///
 /// **Invariant:** a partition has one owner at a time, and commits from an earlier period of
-/// ownership are rejected. See [PersistentGroupState] and [PartitionOwnership].
+/// ownership are rejected. See [PersistentGroupState] and [OwnershipEpochs].
 ///
 /// Not thread-safe: driven by its [Group].
 final class ConsumerGroup {
 
     private final String name;
-    private final GroupSettings settings;
+    private final GroupCoordinatorSettings settings;
     private final PersistentGroupState contents;
     private final MemberSessions sessions = new MemberSessions();
     private final AssignmentReconciler reconciliation;
-    private final InitialPartitionTracker initialCounts;
+    private final InitialPartitionCountTracker initialCounts;
     private final HeartbeatMembers heartbeatMembers;
 
     ConsumerGroup(
             String name,
-            GroupSettings settings,
+            GroupCoordinatorSettings settings,
             Supplier<GroupConfig> config,
             PersistentGroupState contents) {
         this.name = name;
         this.settings = settings;
         this.contents = contents;
         this.reconciliation = new AssignmentReconciler(name, config, contents);
-        this.initialCounts = new InitialPartitionTracker(name, contents);
+        this.initialCounts = new InitialPartitionCountTracker(name, contents);
         this.heartbeatMembers =
                 new HeartbeatMembers(name, config, contents, sessions, reconciliation);
     }
 
     /// Starts coordinating after a replay. Every member gets one session timeout to reconnect.
-    void onLoaded(GroupTime time) {
+    void onLoaded(CoordinatorTimestamp time) {
         contents.rebuildOwners();
         if (!contents.members().isEmpty()) {
             // The log may end between a member's record and the initial partition counts of its
@@ -78,7 +78,7 @@ final class ConsumerGroup {
     /// client. Only that node's process knew the member id, so the member cannot reconnect.
     ///
     /// @param incarnations the incarnation ids of the unfenced nodes
-    void onBrokersChanged(Set<UUID> incarnations, GroupTime time) {
+    void onBrokersChanged(Set<UUID> incarnations, CoordinatorTimestamp time) {
         for (var member : contents.members()) {
             var deadIncarnation =
                     member.client()
@@ -92,7 +92,8 @@ final class ConsumerGroup {
     }
 
     /// Handles an event. [#reconcile] must follow, but one call covers any number of events.
-    void handle(GroupEvent.ConsumerEvent event, GroupTime time, CoordinatorResult result) {
+    void handle(
+            GroupEvent.ConsumerEvent event, CoordinatorTimestamp time, CoordinatorResult result) {
         switch (event) {
             case GroupEvent.Joined joined -> join(joined, result);
             case GroupEvent.Acknowledged(long stream, long epoch) ->
@@ -153,7 +154,8 @@ final class ConsumerGroup {
         return false;
     }
 
-    private void leave(GroupEvent.LeaveGroup request, GroupTime time, CoordinatorResult result) {
+    private void leave(
+            GroupEvent.LeaveGroup request, CoordinatorTimestamp time, CoordinatorResult result) {
         var member = contents.member(request.memberId());
         if (member.isEmpty()) {
             result.addEffect(
@@ -219,7 +221,7 @@ final class ConsumerGroup {
         // Persist the member even though it is unchanged. A deposed coordinator cannot commit the
         // record, so it never sends the member an assignment with partitions that the member has
         // since released.
-        result.write(new GroupRecord.MemberSaved(name, known.get()), contents);
+        result.write(new GroupStateRecord.MemberSaved(name, known.get()), contents);
         reconciliation.markPending();
         resubscribe(known.get(), joined.subscription(), result);
     }
@@ -228,7 +230,7 @@ final class ConsumerGroup {
             MemberState member, GroupSubscription subscription, CoordinatorResult result) {
         if (!member.subscription().equals(subscription)) {
             result.write(
-                    new GroupRecord.MemberSaved(name, member.withSubscription(subscription)),
+                    new GroupStateRecord.MemberSaved(name, member.withSubscription(subscription)),
                     contents);
             initialCounts.markStale();
             reconciliation.invalidateTarget();
@@ -253,19 +255,20 @@ final class ConsumerGroup {
         if (predecessor.isEmpty() && contents.members().size() >= settings.maxMembers()) {
             return Optional.of(GroupError.GROUP_FULL);
         }
-        var ownership = new TreeMap<TopicIdPartition, PartitionOwnership>();
+        var ownership = new TreeMap<TopicIdPartition, OwnershipEpochs>();
         predecessor.ifPresent(
                 before -> {
                     before.assigned()
                             .forEach(
                                     partition ->
                                             ownership.put(
-                                                    partition, PartitionOwnership.assignedAt(1)));
+                                                    partition, OwnershipEpochs.assignedAt(1)));
                     sessions.remove(before.memberId());
-                    result.write(new GroupRecord.MemberRemoved(name, before.memberId()), contents);
+                    result.write(
+                            new GroupStateRecord.MemberRemoved(name, before.memberId()), contents);
                 });
         result.write(
-                new GroupRecord.MemberSaved(name, newMember.withAssignment(0, ownership)),
+                new GroupStateRecord.MemberSaved(name, newMember.withAssignment(0, ownership)),
                 contents);
         initialCounts.markStale();
         reconciliation.invalidateTarget();
@@ -308,14 +311,14 @@ final class ConsumerGroup {
         if (retained.size() < member.ownership().size()) {
             sessions.of(member.memberId()).completeRevocation();
             var updated = member.withAssignment(member.epoch(), retained);
-            result.write(new GroupRecord.MemberSaved(name, updated), contents);
+            result.write(new GroupStateRecord.MemberSaved(name, updated), contents);
             reconciliation.markPending();
         }
     }
 
     private void remove(String memberId, CoordinatorResult result) {
         sessions.remove(memberId);
-        result.write(new GroupRecord.MemberRemoved(name, memberId), contents);
+        result.write(new GroupStateRecord.MemberRemoved(name, memberId), contents);
         reconciliation.invalidateTarget();
     }
 
@@ -369,7 +372,8 @@ final class ConsumerGroup {
                     var entry = member.ownership().get(partition);
                     if (entry != null && entry.assignedEpoch() <= memberEpoch) {
                         result.write(
-                                new GroupRecord.OffsetSaved(name, partition, offset), contents);
+                                new GroupStateRecord.OffsetSaved(name, partition, offset),
+                                contents);
                     } else {
                         rejected.add(partition);
                     }
@@ -399,7 +403,8 @@ final class ConsumerGroup {
         offsets.forEach(
                 (partition, offset) ->
                         result.write(
-                                new GroupRecord.OffsetSaved(name, partition, offset), contents));
+                                new GroupStateRecord.OffsetSaved(name, partition, offset),
+                                contents));
         return Optional.of(List.of());
     }
 
@@ -433,7 +438,7 @@ final class ConsumerGroup {
     }
 
     /// Removes members whose session or revocation timeout has expired.
-    void expire(GroupTime time, CoordinatorResult result) {
+    void expire(CoordinatorTimestamp time, CoordinatorResult result) {
         for (var member : List.copyOf(contents.members())) {
             var session = sessions.of(member.memberId());
             boolean isRevocationExpired = session.isRevocationExpired(time.nowMs());
@@ -458,7 +463,7 @@ final class ConsumerGroup {
     ///
     /// @param image must be at least as new as the group's records, so that a missing topic is
     ///   known to be deleted
-    void reconcile(ClusterImage image, GroupTime time, CoordinatorResult result) {
+    void reconcile(ClusterImage image, CoordinatorTimestamp time, CoordinatorResult result) {
         initialCounts.update(image, result);
         reconciliation.updateTarget(image, time.nowMs());
         heartbeatMembers.releaseUnused(image, result);
@@ -474,7 +479,7 @@ final class ConsumerGroup {
     private void removeOffsetsOfDeletedTopics(ClusterImage image, CoordinatorResult result) {
         for (var partition : List.copyOf(contents.offsets().keySet())) {
             if (image.topics().topic(partition.topicId()).isEmpty()) {
-                result.write(new GroupRecord.OffsetRemoved(name, partition), contents);
+                result.write(new GroupStateRecord.OffsetRemoved(name, partition), contents);
             }
         }
     }

@@ -15,25 +15,26 @@ import java.util.function.LongConsumer;
 /// fail between two of them.
 final class CoordinatorResult {
 
-    private final Map<GroupRecord.Key, GroupRecord> records = new LinkedHashMap<>();
+    private final Map<GroupStateRecord.Key, GroupStateRecord> records = new LinkedHashMap<>();
 
     /// The records of new assignments. They are written last, even if an earlier record concerns
     /// the same member.
-    private final Map<GroupRecord.Key, GroupRecord> assignmentRecords = new LinkedHashMap<>();
+    private final Map<GroupStateRecord.Key, GroupStateRecord> assignmentRecords =
+            new LinkedHashMap<>();
 
     private final List<GroupEffect> effects = new ArrayList<>();
     private final List<LongConsumer> afterCommitTasks = new ArrayList<>();
 
     /// Applies a record to `contents` immediately and queues it for the log. Only the last record
     /// for each key is written.
-    void write(GroupRecord record, PersistentGroupState contents) {
+    void write(GroupStateRecord record, PersistentGroupState contents) {
         contents.apply(record);
         records.remove(record.key());
         records.put(record.key(), record);
     }
 
     /// Like [#write], for a member's new assignment, which is written after all other records.
-    void writeAssignment(GroupRecord.MemberSaved member, PersistentGroupState contents) {
+    void writeAssignment(GroupStateRecord.MemberSaved member, PersistentGroupState contents) {
         contents.apply(member);
         assignmentRecords.put(member.key(), member);
     }
@@ -42,7 +43,7 @@ final class CoordinatorResult {
         effects.add(effect);
     }
 
-    List<GroupRecord> records() {
+    List<GroupStateRecord> records() {
         var all = new ArrayList<>(records.values());
         all.addAll(assignmentRecords.values());
         return all;
@@ -57,7 +58,7 @@ final class CoordinatorResult {
 
     /// Runs the after-commit tasks and returns the effects to send. Must be called only once all
     /// records are committed.
-    List<GroupEffect> onCommitted(GroupTime time) {
+    List<GroupEffect> onCommitted(CoordinatorTimestamp time) {
         afterCommitTasks.forEach(task -> task.accept(time.nowMs()));
         return effects;
     }

@@ -52,7 +52,7 @@ final class Group {
     /// @param offsetsRetentionMs supplies the cluster's current `offsets.retention.ms`
     Group(
             String name,
-            GroupSettings settings,
+            GroupCoordinatorSettings settings,
             Supplier<GroupConfig> config,
             LongSupplier offsetsRetentionMs,
             GroupMemoryBudget memory) {
@@ -80,19 +80,19 @@ final class Group {
     }
 
     /// Applies a record that was read from the log.
-    void replay(GroupRecord record) {
+    void replay(GroupStateRecord record) {
         switch (record) {
-            case GroupRecord.ClassicMemberSaved(_, var member) -> classic.replay(member);
-            case GroupRecord.ClassicMemberRemoved(_, var memberId) ->
+            case GroupStateRecord.ClassicMemberSaved(_, var member) -> classic.replay(member);
+            case GroupStateRecord.ClassicMemberRemoved(_, var memberId) ->
                     classic.replayRemoved(memberId);
-            case GroupRecord.GenerationSaved(_, var generation) -> classic.replay(generation);
-            case GroupRecord.GenerationRemoved _ -> classic.replay(Generation.NONE);
+            case GroupStateRecord.GenerationSaved(_, var generation) -> classic.replay(generation);
+            case GroupStateRecord.GenerationRemoved _ -> classic.replay(Generation.NONE);
             default -> contents.replay(record);
         }
     }
 
     /// Starts coordinating the group after the log has been replayed.
-    void onLoaded(GroupTime time) {
+    void onLoaded(CoordinatorTimestamp time) {
         consumers.onLoaded(time);
         classic.onLoaded(time.nowMs());
         footprint.update(hasNoState());
@@ -101,7 +101,11 @@ final class Group {
     /// Handles an event. [#reconcile] must follow, but one call covers any number of events.
     ///
     /// @param image the coordinator's latest metadata image
-    void handle(GroupEvent event, GroupTime time, ClusterImage image, CoordinatorResult result) {
+    void handle(
+            GroupEvent event,
+            CoordinatorTimestamp time,
+            ClusterImage image,
+            CoordinatorResult result) {
         if (dependsOnMembership(event) && deadlineMs() <= time.nowMs()) {
             expire(time, result);
         }
@@ -143,7 +147,8 @@ final class Group {
         footprint.update(hasNoState());
     }
 
-    private void rejectForMemory(GroupEvent event, GroupTime time, CoordinatorResult result) {
+    private void rejectForMemory(
+            GroupEvent event, CoordinatorTimestamp time, CoordinatorResult result) {
         var full = Optional.of(GroupError.COORDINATOR_FULL);
         switch (event) {
             case GroupEvent.Joined joined -> endStream(joined.stream(), time, result);
@@ -168,7 +173,7 @@ final class Group {
         }
     }
 
-    private void endStream(long stream, GroupTime time, CoordinatorResult result) {
+    private void endStream(long stream, CoordinatorTimestamp time, CoordinatorResult result) {
         result.addEffect(new GroupEffect.StreamEnded(stream, GroupError.COORDINATOR_FULL));
         consumers.handle(new GroupEvent.Disconnected(stream), time, result);
     }
@@ -204,7 +209,8 @@ final class Group {
         return !contents.members().isEmpty() || !classic.isEmpty();
     }
 
-    private void handleClassic(ClassicRequest request, GroupTime time, CoordinatorResult result) {
+    private void handleClassic(
+            ClassicRequest request, CoordinatorTimestamp time, CoordinatorResult result) {
         var output = new ClassicOutputAdapter(name, contents, result);
         if (contents.members().isEmpty()) {
             classic.handle(request, time.nowMs(), output);
@@ -261,7 +267,7 @@ final class Group {
                 offsets.forEach(
                         (partition, offset) ->
                                 result.write(
-                                        new GroupRecord.OffsetSaved(name, partition, offset),
+                                        new GroupStateRecord.OffsetSaved(name, partition, offset),
                                         contents));
             }
         }
@@ -285,11 +291,11 @@ final class Group {
                 .forEach(
                         (partition, offset) ->
                                 result.write(
-                                        new GroupRecord.OffsetSaved(name, partition, offset),
+                                        new GroupStateRecord.OffsetSaved(name, partition, offset),
                                         contents));
         for (var partition : request.removed()) {
             if (contents.offsets().containsKey(partition)) {
-                result.write(new GroupRecord.OffsetRemoved(name, partition), contents);
+                result.write(new GroupStateRecord.OffsetRemoved(name, partition), contents);
             }
         }
         consumers.onOffsetsAltered();
@@ -367,7 +373,7 @@ final class Group {
     /// Handles the departure of the last member. As in Kafka, a group of Kafka consumers stays for
     /// a while even without offsets, so that it can be listed and deleted.
     private void maybeTransitionToEmpty(
-            Membership before, GroupTime time, CoordinatorResult result) {
+            Membership before, CoordinatorTimestamp time, CoordinatorResult result) {
         // A classic group that never formed a generation is as it was before the attempt to join.
         boolean neverFormed = before == Membership.CLASSIC && classic.hasNoState();
         if (before == Membership.NONE || hasMembers() || neverFormed) {
@@ -376,7 +382,7 @@ final class Group {
         if (before == Membership.STREAMS && contents.offsets().isEmpty()) {
             deleteState(result);
         } else {
-            result.write(new GroupRecord.GroupEmptied(name, time.wallMs()), contents);
+            result.write(new GroupStateRecord.GroupEmptied(name, time.wallMs()), contents);
         }
     }
 
@@ -389,19 +395,19 @@ final class Group {
     private void deleteState(CoordinatorResult result) {
         offsetsDeletedAtMs = 0;
         for (var partition : List.copyOf(contents.offsets().keySet())) {
-            result.write(new GroupRecord.OffsetRemoved(name, partition), contents);
+            result.write(new GroupStateRecord.OffsetRemoved(name, partition), contents);
         }
         for (var selector : contents.selectors()) {
-            result.write(new GroupRecord.InitialCountRemoved(name, selector), contents);
+            result.write(new GroupStateRecord.InitialCountRemoved(name, selector), contents);
         }
         classic.clearGeneration(new ClassicOutputAdapter(name, contents, result));
-        result.write(new GroupRecord.GroupRemoved(name), contents);
+        result.write(new GroupStateRecord.GroupRemoved(name), contents);
     }
 
     /// Called when the broker metadata has changed.
     ///
     /// @param incarnations the incarnation ids of the unfenced nodes
-    void onBrokersChanged(Set<UUID> incarnations, GroupTime time) {
+    void onBrokersChanged(Set<UUID> incarnations, CoordinatorTimestamp time) {
         consumers.onBrokersChanged(incarnations, time);
     }
 
@@ -412,7 +418,7 @@ final class Group {
 
     /// Removes members whose session or rebalance timeout has expired, and deletes an empty group
     /// and its offsets once the retention period has passed.
-    void expire(GroupTime time, CoordinatorResult result) {
+    void expire(CoordinatorTimestamp time, CoordinatorResult result) {
         var before = membership();
         consumers.expire(time, result);
         classic.expire(time.nowMs(), new ClassicOutputAdapter(name, contents, result));
@@ -438,7 +444,7 @@ final class Group {
     ///
     /// @param image must be at least as new as the group's records, so that a missing topic is
     ///   known to be deleted
-    void reconcile(ClusterImage image, GroupTime time, CoordinatorResult result) {
+    void reconcile(ClusterImage image, CoordinatorTimestamp time, CoordinatorResult result) {
         consumers.reconcile(image, time, result);
         respondToReads(image, result);
         footprint.update(hasNoState());

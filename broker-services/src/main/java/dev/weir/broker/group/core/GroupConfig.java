@@ -13,7 +13,7 @@ import java.util.Map;
 record GroupConfig(long sessionTimeoutMs, int heartbeatIntervalMs, int assignmentIntervalMs) {
 
     /// Reads the group's own values and fills in the defaults.
-    static GroupConfig of(String group, ConfigsImage configs, GroupSettings defaults) {
+    static GroupConfig of(String group, ConfigsImage configs, GroupCoordinatorSettings defaults) {
         var overrides = configs.of(new ConfigScope.Group(group));
         var sessionMs = overrides.get(GroupConfigKeys.SESSION_TIMEOUT_MS.name());
         return new GroupConfig(

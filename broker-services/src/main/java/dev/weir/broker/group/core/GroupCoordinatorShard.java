@@ -32,7 +32,7 @@ import java.util.stream.Collectors;
 /// one.
 public final class GroupCoordinatorShard {
 
-    private final GroupSettings settings;
+    private final GroupCoordinatorSettings settings;
     private final GroupMemoryBudget memory;
     private final SortedMap<String, Group> groups = new TreeMap<>();
     private ClusterImage image = ClusterImage.EMPTY;
@@ -55,27 +55,27 @@ public final class GroupCoordinatorShard {
     /// @param records the records to append in order and then confirm with [#onCommitted]; usually
     ///   empty
     /// @param effects the effects to deliver now, in order
-    public record Output(List<GroupRecord> records, List<GroupEffect> effects) {
+    public record Output(List<GroupStateRecord> records, List<GroupEffect> effects) {
 
         /// No records and no effects.
         public static final Output NONE = new Output(List.of(), List.of());
     }
 
     /// Creates a shard without a memory limit.
-    public GroupCoordinatorShard(GroupSettings settings) {
+    public GroupCoordinatorShard(GroupCoordinatorSettings settings) {
         this(settings, new GroupMemoryBudget(Long.MAX_VALUE));
     }
 
     /// Creates a shard.
     ///
     /// @param memory the budget shared by all shards of a node
-    public GroupCoordinatorShard(GroupSettings settings, GroupMemoryBudget memory) {
+    public GroupCoordinatorShard(GroupCoordinatorSettings settings, GroupMemoryBudget memory) {
         this.memory = memory;
         this.settings = settings;
     }
 
     /// Applies a record that was read from the log. Records must be replayed in log order.
-    public void replay(GroupRecord record) {
+    public void replay(GroupStateRecord record) {
         var group = group(record.group());
         group.replay(record);
         if (group.isBlank()) {
@@ -92,7 +92,7 @@ public final class GroupCoordinatorShard {
     /// Starts coordinating after the whole log has been replayed.
     ///
     /// @param current must be at least as new as the metadata offset of every record
-    public Output onLoaded(ClusterImage current, GroupTime time) {
+    public Output onLoaded(ClusterImage current, CoordinatorTimestamp time) {
         configs = current.configs();
         groups.values().removeIf(group -> group.hasNoState());
         groups.values().forEach(group -> group.onLoaded(time));
@@ -105,7 +105,7 @@ public final class GroupCoordinatorShard {
     }
 
     /// Handles an event for the group `name`.
-    public Output handle(String name, GroupEvent event, GroupTime time) {
+    public Output handle(String name, GroupEvent event, CoordinatorTimestamp time) {
         boolean isNew = !groups.containsKey(name);
         var group = group(name);
         group.handle(event, time, image, pending);
@@ -118,7 +118,7 @@ public final class GroupCoordinatorShard {
     }
 
     /// Applies a new metadata image.
-    public Output onMetadataChanged(ClusterImage current, GroupTime time) {
+    public Output onMetadataChanged(ClusterImage current, CoordinatorTimestamp time) {
         boolean topicsChanged = !current.topics().equals(image.topics());
         if (!current.brokers().equals(image.brokers())) {
             var incarnations =
@@ -139,7 +139,7 @@ public final class GroupCoordinatorShard {
     }
 
     /// Expires members and offsets whose timeouts have passed.
-    public Output tick(GroupTime time) {
+    public Output tick(CoordinatorTimestamp time) {
         groups.values().forEach(group -> group.expire(time, pending));
         dirtyGroups.addAll(groups.keySet());
         return advance(time);
@@ -157,7 +157,7 @@ public final class GroupCoordinatorShard {
     /// Confirms that the records of the last [Output] are committed.
     ///
     /// @throws IllegalStateException if no append is in flight
-    public Output onCommitted(GroupTime time) {
+    public Output onCommitted(CoordinatorTimestamp time) {
         if (inFlight == null) {
             throw new IllegalStateException("no append of group records is in flight");
         }
@@ -181,7 +181,7 @@ public final class GroupCoordinatorShard {
                                 memory));
     }
 
-    private Output advance(GroupTime time) {
+    private Output advance(CoordinatorTimestamp time) {
         if (inFlight != null) {
             return Output.NONE;
         }

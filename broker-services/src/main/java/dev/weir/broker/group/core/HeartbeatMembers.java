@@ -75,7 +75,7 @@ final class HeartbeatMembers {
     /// Keeps a static member's partitions for one session after it has left. This is persisted, so
     /// that the next coordinator also admits a new process with the member's instance id.
     void suspend(MemberState member, long nowMs, CoordinatorResult result) {
-        result.write(new GroupRecord.MemberSaved(group, member.withSuspended(true)), contents);
+        result.write(new GroupStateRecord.MemberSaved(group, member.withSuspended(true)), contents);
         sessions.of(member.memberId()).onDisconnected(nowMs + config.get().sessionTimeoutMs());
         reconciliation.markPending();
     }
@@ -86,10 +86,10 @@ final class HeartbeatMembers {
         long epoch = member.epoch() + 1;
         var ownership = new TreeMap<>(member.ownership());
         ownership.values().removeIf(owned -> !owned.isAssigned());
-        ownership.replaceAll((_, _) -> PartitionOwnership.assignedAt(epoch));
+        ownership.replaceAll((_, _) -> OwnershipEpochs.assignedAt(epoch));
         sessions.of(member.memberId()).completeRevocation();
         result.write(
-                new GroupRecord.MemberSaved(
+                new GroupStateRecord.MemberSaved(
                         group, member.withAssignment(epoch, ownership).withSuspended(false)),
                 contents);
         reconciliation.markPending();
@@ -146,13 +146,13 @@ final class HeartbeatMembers {
 
     private void release(
             MemberState member,
-            BiPredicate<TopicIdPartition, PartitionOwnership> isReleased,
+            BiPredicate<TopicIdPartition, OwnershipEpochs> isReleased,
             CoordinatorResult result) {
         var retained = new TreeMap<>(member.ownership());
         if (retained.entrySet().removeIf(each -> isReleased.test(each.getKey(), each.getValue()))) {
             sessions.of(member.memberId()).completeRevocation();
             result.write(
-                    new GroupRecord.MemberSaved(
+                    new GroupStateRecord.MemberSaved(
                             group, member.withAssignment(member.epoch(), retained)),
                     contents);
             reconciliation.markPending();
@@ -222,7 +222,7 @@ final class HeartbeatMembers {
             // Persist the member even if it is unchanged. A deposed coordinator cannot commit the
             // record, so it never sends the member an assignment with partitions that the member
             // has since released.
-            result.writeAssignment(new GroupRecord.MemberSaved(group, member), contents);
+            result.writeAssignment(new GroupStateRecord.MemberSaved(group, member), contents);
         }
         return new GroupEffect.HeartbeatResponse(
                 heartbeat.callId(),

@@ -22,13 +22,13 @@ import java.util.UUID;
 /// of topics.
 final class MemberLoadIndex {
 
-    private final Map<UUID, SortedSet<AssignmentCandidate>> byTopic = new HashMap<>();
-    private final Map<String, List<SortedSet<AssignmentCandidate>>> byMember = new HashMap<>();
+    private final Map<UUID, SortedSet<MemberAssignmentDraft>> byTopic = new HashMap<>();
+    private final Map<String, List<SortedSet<MemberAssignmentDraft>>> byMember = new HashMap<>();
 
     /// @param candidates members with the same subscription must share the same list instance of
     ///   topics
-    MemberLoadIndex(List<AssignmentCandidate> candidates) {
-        var bySubscription = new IdentityHashMap<List<TopicImage>, List<AssignmentCandidate>>();
+    MemberLoadIndex(List<MemberAssignmentDraft> candidates) {
+        var bySubscription = new IdentityHashMap<List<TopicImage>, List<MemberAssignmentDraft>>();
         var subscriptions = new ArrayList<List<TopicImage>>();
         for (var candidate : candidates) {
             byMember.put(candidate.memberId, new ArrayList<>());
@@ -47,7 +47,7 @@ final class MemberLoadIndex {
                 subscriptionsByTopic.computeIfAbsent(topic.topicId(), _ -> new BitSet()).set(i);
             }
         }
-        var orders = new HashMap<BitSet, SortedSet<AssignmentCandidate>>();
+        var orders = new HashMap<BitSet, SortedSet<MemberAssignmentDraft>>();
         subscriptionsByTopic.forEach(
                 (topicId, subscriptionBits) ->
                         byTopic.put(
@@ -61,11 +61,11 @@ final class MemberLoadIndex {
                                                         bySubscription))));
     }
 
-    private SortedSet<AssignmentCandidate> order(
+    private SortedSet<MemberAssignmentDraft> order(
             BitSet subscriptionBits,
             List<List<TopicImage>> subscriptions,
-            Map<List<TopicImage>, List<AssignmentCandidate>> bySubscription) {
-        SortedSet<AssignmentCandidate> order = new TreeSet<>();
+            Map<List<TopicImage>, List<MemberAssignmentDraft>> bySubscription) {
+        SortedSet<MemberAssignmentDraft> order = new TreeSet<>();
         subscriptionBits.stream()
                 .mapToObj(subscriptions::get)
                 .flatMap(topics -> bySubscription.getOrDefault(topics, List.of()).stream())
@@ -78,19 +78,19 @@ final class MemberLoadIndex {
     }
 
     /// Returns the subscribers of a topic, least loaded first.
-    SortedSet<AssignmentCandidate> subscribers(UUID topicId) {
+    SortedSet<MemberAssignmentDraft> subscribers(UUID topicId) {
         return byTopic.getOrDefault(topicId, new TreeSet<>());
     }
 
-    void assign(AssignmentCandidate candidate, TopicIdPartition partition) {
+    void assign(MemberAssignmentDraft candidate, TopicIdPartition partition) {
         reorder(candidate, () -> candidate.target.add(partition));
     }
 
-    void unassign(AssignmentCandidate candidate, TopicIdPartition partition) {
+    void unassign(MemberAssignmentDraft candidate, TopicIdPartition partition) {
         reorder(candidate, () -> candidate.target.remove(partition));
     }
 
-    private void reorder(AssignmentCandidate candidate, Runnable change) {
+    private void reorder(MemberAssignmentDraft candidate, Runnable change) {
         var orders = byMember.getOrDefault(candidate.memberId, List.of());
         orders.forEach(order -> order.remove(candidate));
         change.run();

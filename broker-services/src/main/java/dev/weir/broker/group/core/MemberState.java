@@ -25,7 +25,7 @@ public record MemberState(
         GroupSubscription subscription,
         int rebalanceTimeoutMs,
         long epoch,
-        SortedMap<TopicIdPartition, PartitionOwnership> ownership) {
+        SortedMap<TopicIdPartition, OwnershipEpochs> ownership) {
 
     public MemberState {
         ownership = Collections.unmodifiableSortedMap(new TreeMap<>(ownership));
@@ -70,7 +70,7 @@ public record MemberState(
     }
 
     MemberState withAssignment(
-            long newEpoch, SortedMap<TopicIdPartition, PartitionOwnership> newOwnership) {
+            long newEpoch, SortedMap<TopicIdPartition, OwnershipEpochs> newOwnership) {
         return new MemberState(
                 memberId,
                 instanceId,

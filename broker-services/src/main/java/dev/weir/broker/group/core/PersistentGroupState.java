@@ -32,7 +32,7 @@ public final class PersistentGroupState {
 
     /// Applies a record that was read from the log. In a compacted log, ownership is consistent
     /// only at the end, so [#rebuildOwners] must follow the replay.
-    void replay(GroupRecord record) {
+    void replay(GroupStateRecord record) {
         apply(record, _ -> {}, _ -> {});
     }
 
@@ -47,14 +47,16 @@ public final class PersistentGroupState {
     /// Applies a new record.
     ///
     /// @throws IllegalStateException if a partition would have two owners
-    void apply(GroupRecord record) {
+    void apply(GroupStateRecord record) {
         apply(record, this::removeOwner, this::addOwner);
     }
 
     private void apply(
-            GroupRecord record, Consumer<MemberState> onRemoved, Consumer<MemberState> onSaved) {
+            GroupStateRecord record,
+            Consumer<MemberState> onRemoved,
+            Consumer<MemberState> onSaved) {
         switch (record) {
-            case GroupRecord.MemberSaved(_, var member) -> {
+            case GroupStateRecord.MemberSaved(_, var member) -> {
                 var before = members.put(member.memberId(), member);
                 heapBytes += GroupHeapSizes.ofMember(member) - GroupHeapSizes.ofMember(before);
                 if (before != null) {
@@ -62,37 +64,37 @@ public final class PersistentGroupState {
                 }
                 onSaved.accept(member);
             }
-            case GroupRecord.MemberRemoved(_, var memberId) -> {
+            case GroupStateRecord.MemberRemoved(_, var memberId) -> {
                 var before = members.remove(memberId);
                 heapBytes -= GroupHeapSizes.ofMember(before);
                 if (before != null) {
                     onRemoved.accept(before);
                 }
             }
-            case GroupRecord.OffsetSaved(_, var partition, var offset) ->
+            case GroupStateRecord.OffsetSaved(_, var partition, var offset) ->
                     heapBytes +=
                             GroupHeapSizes.ofOffset(offset)
                                     - GroupHeapSizes.ofOffset(offsets.put(partition, offset));
-            case GroupRecord.OffsetRemoved(_, var partition) ->
+            case GroupStateRecord.OffsetRemoved(_, var partition) ->
                     heapBytes -= GroupHeapSizes.ofOffset(offsets.remove(partition));
-            case GroupRecord.InitialCountSaved(_, var selector, var initialCount) ->
+            case GroupStateRecord.InitialCountSaved(_, var selector, var initialCount) ->
                     heapBytes +=
                             initialCounts.put(selector, initialCount) == null
                                     ? GroupHeapSizes.ofInitialCount(selector)
                                     : 0;
-            case GroupRecord.InitialCountRemoved(_, var selector) ->
+            case GroupStateRecord.InitialCountRemoved(_, var selector) ->
                     heapBytes -=
                             initialCounts.remove(selector) == null
                                     ? 0
                                     : GroupHeapSizes.ofInitialCount(selector);
-            case GroupRecord.ClassicMemberSaved _,
-                    GroupRecord.ClassicMemberRemoved _,
-                    GroupRecord.GenerationSaved _,
-                    GroupRecord.GenerationRemoved _ -> {
+            case GroupStateRecord.ClassicMemberSaved _,
+                    GroupStateRecord.ClassicMemberRemoved _,
+                    GroupStateRecord.GenerationSaved _,
+                    GroupStateRecord.GenerationRemoved _ -> {
                 // ClassicGroup holds this state.
             }
-            case GroupRecord.GroupEmptied(_, long sinceMs) -> emptySinceMs = sinceMs;
-            case GroupRecord.GroupRemoved _ -> emptySinceMs = 0;
+            case GroupStateRecord.GroupEmptied(_, long sinceMs) -> emptySinceMs = sinceMs;
+            case GroupStateRecord.GroupRemoved _ -> emptySinceMs = 0;
         }
     }
 

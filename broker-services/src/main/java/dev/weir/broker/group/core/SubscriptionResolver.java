@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
-import dev.weir.broker.limits.core.BoundedPattern;
+import dev.weir.broker.limits.core.BoundedRegex;
 import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.image.TopicsImage;
@@ -64,7 +64,7 @@ public final class SubscriptionResolver {
     }
 
     private List<TopicImage> find(String expression) {
-        if (!(BoundedPattern.compile(expression) instanceof BoundedPattern pattern)) {
+        if (!(BoundedRegex.compile(expression) instanceof BoundedRegex pattern)) {
             // New subscriptions are validated, but an earlier version may have stored this one.
             return List.of();
         }

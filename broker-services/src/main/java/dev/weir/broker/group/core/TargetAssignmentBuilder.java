@@ -27,7 +27,7 @@ import java.util.TreeSet;
 final class TargetAssignmentBuilder {
 
     private final ClusterImage image;
-    private final List<AssignmentCandidate> candidates = new ArrayList<>();
+    private final List<MemberAssignmentDraft> candidates = new ArrayList<>();
     private final SortedSet<TopicImage> topics =
             new TreeSet<>(Comparator.comparing(TopicImage::name));
     private final MemberLoadIndex loadIndex;
@@ -43,7 +43,7 @@ final class TargetAssignmentBuilder {
                             List.of(subscription.topics(), subscription.pattern()),
                             _ -> subscribed.resolve(subscription));
             candidates.add(
-                    new AssignmentCandidate(
+                    new MemberAssignmentDraft(
                             member.memberId(),
                             subscription.rack(),
                             subscribedTopics,
@@ -106,7 +106,7 @@ final class TargetAssignmentBuilder {
     }
 
     private interface RetainPredicate {
-        boolean test(AssignmentCandidate candidate, TopicIdPartition partition);
+        boolean test(MemberAssignmentDraft candidate, TopicIdPartition partition);
     }
 
     /// Lets members keep their current partitions if they still subscribe to them and `predicate`
@@ -195,7 +195,7 @@ final class TargetAssignmentBuilder {
         return assigned;
     }
 
-    private boolean isInSameRack(AssignmentCandidate candidate, TopicIdPartition partition) {
+    private boolean isInSameRack(MemberAssignmentDraft candidate, TopicIdPartition partition) {
         return !candidate.rack.isEmpty()
                 && image.topics()
                         .partition(partition)

@@ -48,7 +48,7 @@ public final class BrokerLifecycle {
     private final LifecycleSettings settings;
     private final ControllerCommand.RegisterBroker template;
     private final PendingControllerCalls calls;
-    private final PartitionRequestQueue requests;
+    private final ReplicaControllerRequestQueue requests;
     private final LogEndReporter logEndReporter;
     private final ReplicaFaultReporter faults;
     private final ControlledShutdownRequester shutdown;
@@ -79,7 +79,7 @@ public final class BrokerLifecycle {
         unproven.addAll(template.unprovenDirectories());
         this.calls = new PendingControllerCalls(settings.callTimeoutMs());
         this.requests =
-                new PartitionRequestQueue(
+                new ReplicaControllerRequestQueue(
                         template.nodeId(), template.incarnation(), settings.maxInFlightRequests());
         this.logEndReporter = new LogEndReporter(template.nodeId());
         this.faults = new ReplicaFaultReporter(template.nodeId(), template.incarnation());
@@ -210,7 +210,7 @@ public final class BrokerLifecycle {
             }
             case PendingControllerCalls.Purpose.IsrProposal(var proposal) -> {
                 requests.onRequestCompleted();
-                effects.add(PartitionRequestQueue.toProposalResult(proposal, outcome));
+                effects.add(ReplicaControllerRequestQueue.toProposalResult(proposal, outcome));
             }
             case PendingControllerCalls.Purpose.PartitionReport _ -> requests.onRequestCompleted();
             case PendingControllerCalls.Purpose.Shutdown _ ->

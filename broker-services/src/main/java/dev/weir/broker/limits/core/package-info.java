@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Limits the cost of regular expressions from clients.
-/// [dev.weir.broker.limits.core.BoundedPattern] compiles a pattern only after a scan has shown that
-/// its cost is bounded. No I/O.
+/// Limits the cost of regular expressions from clients. [dev.weir.broker.limits.core.BoundedRegex]
+/// compiles a pattern only after a scan has shown that its cost is bounded. No I/O.
 @NullMarked
 package dev.weir.broker.limits.core;
 

@@ -16,6 +16,6 @@ public interface ForwardingContext<P> {
     Leadership leader(P partition);
 
     /// Returns whether this session has batches for the partition at the local replica. Forwarded
-    /// batches wait for them; see [BatchRoute].
+    /// batches wait for them; see [LocalOrForwardRouter].
     boolean isLocal(P partition);
 }

@@ -19,8 +19,8 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.replica.core.Durability;
+import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.core.ReplicaProgress;
-import dev.weir.replica.core.ReplicaReport;
 import dev.weir.replica.core.ReplicaRole;
 
 import java.util.ArrayList;
@@ -146,8 +146,8 @@ final class PartitionScenario {
                 leaderReport);
     }
 
-    ReplicaReport report() {
-        return new ReplicaReport(
+    ReplicaDiagnostics report() {
+        return new ReplicaDiagnostics(
                 role, LOG_START, highWatermark, logEnd, durability, isFull, replicas);
     }
 

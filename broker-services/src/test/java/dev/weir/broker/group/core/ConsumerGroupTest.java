@@ -478,7 +478,8 @@ class ConsumerGroupTest {
     void batchesRebalancesForThousandConcurrentJoins() {
         // Given
         var largeGroup = new GroupFixture();
-        largeGroup.shard = new GroupCoordinatorShard(new GroupSettings(10_000, 500, 1_000, 1));
+        largeGroup.shard =
+                new GroupCoordinatorShard(new GroupCoordinatorSettings(10_000, 500, 1_000, 1));
         largeGroup.createTopic("t", 900);
         largeGroup.isLogSlow = true;
 

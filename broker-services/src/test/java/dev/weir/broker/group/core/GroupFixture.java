@@ -35,10 +35,11 @@ import java.util.function.LongFunction;
 /// immediately, or by [#commitLog] if `isLogSlow` is set.
 public final class GroupFixture {
 
-    static final GroupSettings SETTINGS = new GroupSettings(10_000, 500, 100, 1_000_000);
+    static final GroupCoordinatorSettings SETTINGS =
+            new GroupCoordinatorSettings(10_000, 500, 100, 1_000_000);
     public static final String GROUP = "g";
 
-    final List<GroupRecord> log = new ArrayList<>();
+    final List<GroupStateRecord> log = new ArrayList<>();
     final List<GroupEffect> effects = new ArrayList<>();
     public ClusterImage image = ClusterImage.EMPTY;
     GroupCoordinatorShard shard = new GroupCoordinatorShard(SETTINGS);
@@ -53,8 +54,8 @@ public final class GroupFixture {
     private int lastMemberId;
     private int pendingAppends;
 
-    public GroupTime time() {
-        return new GroupTime(nowMs, 1_700_000_000_000L + nowMs);
+    public CoordinatorTimestamp time() {
+        return new CoordinatorTimestamp(nowMs, 1_700_000_000_000L + nowMs);
     }
 
     /// Creates a topic whose ID is derived from its name.

@@ -232,8 +232,8 @@ class TargetAssignmentBuilderTest {
             String rack,
             TreeSet<String> subscribed,
             TreeSet<TopicIdPartition> owned) {
-        var grants = new TreeMap<TopicIdPartition, PartitionOwnership>();
-        owned.forEach(partition -> grants.put(partition, PartitionOwnership.assignedAt(1)));
+        var grants = new TreeMap<TopicIdPartition, OwnershipEpochs>();
+        owned.forEach(partition -> grants.put(partition, OwnershipEpochs.assignedAt(1)));
         return new MemberState(
                 id,
                 "",

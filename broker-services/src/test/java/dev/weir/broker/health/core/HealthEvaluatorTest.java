@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 
-/// Tests the status, findings and [StopAdvice] that result from each kind of fault. Each test
+/// Tests the status, findings and [SafeToStopResult] that result from each kind of fault. Each test
 /// introduces faults into a healthy [ClusterFactsBuilder].
 class HealthEvaluatorTest {
 
@@ -42,8 +42,8 @@ class HealthEvaluatorTest {
         return health.findings().getFirst();
     }
 
-    private StopAdvice stopAdvice(int nodeId) {
-        return StopAdvice.of(nodeId, cluster.build());
+    private SafeToStopResult stopAdvice(int nodeId) {
+        return SafeToStopResult.of(nodeId, cluster.build());
     }
 
     private void cannotReach(int observer, int target, Listener listener) {
@@ -86,7 +86,7 @@ class HealthEvaluatorTest {
         assertThat(stopAdvice(2).safeToStop()).isTrue();
         assertThat(stopAdvice(3))
                 .isEqualTo(
-                        new StopAdvice(
+                        new SafeToStopResult(
                                 false,
                                 "the metadata quorum needs it: 1 other voter is in contact"));
     }
@@ -335,7 +335,7 @@ class HealthEvaluatorTest {
         assertThat(stopAdvice(3).safeToStop()).isTrue();
         assertThat(stopAdvice(1))
                 .isEqualTo(
-                        new StopAdvice(
+                        new SafeToStopResult(
                                 false,
                                 "t-0 needs it until node 3 has caught up: writes require 2 of its 3"
                                         + " replicas"));

@@ -36,7 +36,7 @@ final class CommandDispatcher {
                     IncarnationValidator.validate(nodeId, process, context)
                             .orElseGet(() -> ControllerDecision.accept(new CommandResult.Done()));
             case ControllerCommand.ReportFileConfigs report ->
-                    FileConfigReportDecider.decide(report, context);
+                    TopicDefaultsReportDecider.decide(report, context);
             case ControllerCommand.ElectLeaders elect -> RequestedElection.decide(elect, context);
             case ControllerCommand.DeleteRecords delete ->
                     DeleteRecordsDecider.decide(delete, context);

@@ -65,7 +65,7 @@ public final class DuplicateVoterDetector implements AutoCloseable {
 
     /// Records a call to this voter if it came from a duplicate.
     void onCalled(String name, @Nullable SocketAddress from) {
-        if (!name.equals(self) && name.startsWith(VoterDiagnostics.nodeId(self) + "-")) {
+        if (!name.equals(self) && name.startsWith(VoterAdmissionMessages.nodeId(self) + "-")) {
             var host = from instanceof InetSocketAddress inet ? inet.getHostString() : "unknown";
             lastCall = new Call(host, System.nanoTime());
         }
@@ -81,7 +81,7 @@ public final class DuplicateVoterDetector implements AutoCloseable {
     /// Returns a line for an operator if this process is the duplicate of a running voter.
     public Optional<String> blocker() {
         return Optional.ofNullable(originalAddress)
-                .map(address -> VoterDiagnostics.duplicate(self, address));
+                .map(address -> VoterAdmissionMessages.duplicate(self, address));
     }
 
     @Override

@@ -6,7 +6,7 @@ import dev.weir.metadata.history.ImageLookupResult;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.quorum.peer.core.LogDivergenceChecker.Entry;
 import dev.weir.metadata.quorum.peer.core.LogDivergenceChecker.Sample;
-import dev.weir.metadata.quorum.peer.core.LogPosition;
+import dev.weir.metadata.quorum.peer.core.RaftLogPosition;
 import dev.weir.metadata.quorum.peer.core.RaftState;
 import dev.weir.metadata.v1.VoterStatusRequest;
 import dev.weir.metadata.v1.VoterStatusResponse;
@@ -67,16 +67,18 @@ final class LocalRaftLogReader {
                 voters);
     }
 
-    private LogPosition last() {
+    private RaftLogPosition last() {
         var last = division.getRaftLog().getLastEntryTermIndex();
         var snapshot = division.getStateMachine().getLatestSnapshot();
         if (snapshot != null && (last == null || last.getIndex() < snapshot.getIndex())) {
             last = snapshot.getTermIndex();
         }
-        return last == null ? LogPosition.NONE : new LogPosition(last.getTerm(), last.getIndex());
+        return last == null
+                ? RaftLogPosition.NONE
+                : new RaftLogPosition(last.getTerm(), last.getIndex());
     }
 
-    boolean isDurable(LogPosition position) {
+    boolean isDurable(RaftLogPosition position) {
         var log = division.getRaftLog();
         return Math.max(log.getFlushIndex(), log.getSnapshotIndex()) >= position.index();
     }
@@ -109,13 +111,13 @@ final class LocalRaftLogReader {
         List<Sample> samples(VoterStatusResponse response) {
             var samples = new ArrayList<Sample>();
             if (response.hasImage()) {
-                var other = VoterCodec.decode(response.getImage());
+                var other = VoterStatusCodec.decode(response.getImage());
                 samples.add(new Sample(image.offset(), true, fingerprint(image), other));
             }
             for (int i = 0; i < batches.size(); i++) {
                 var batch = batches.get(i);
                 if (!response.hasImage() || !isCommitted(batch)) {
-                    var other = VoterCodec.decode(response.getEntries(i));
+                    var other = VoterStatusCodec.decode(response.getEntries(i));
                     samples.add(
                             new Sample(
                                     batch.getIndex(),

@@ -8,10 +8,10 @@ import dev.weir.metadata.identity.MetadataDirectory;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.quorum.peer.VoterStatusClient.Outcome;
 import dev.weir.metadata.quorum.peer.core.LogDivergenceChecker;
-import dev.weir.metadata.quorum.peer.core.LogPosition;
-import dev.weir.metadata.quorum.peer.core.PersistedVoterState;
+import dev.weir.metadata.quorum.peer.core.RaftLogPosition;
 import dev.weir.metadata.quorum.peer.core.RaftState;
 import dev.weir.metadata.quorum.peer.core.VoterAdmission;
+import dev.weir.metadata.quorum.peer.core.VoterIntegrityState;
 import dev.weir.metadata.quorum.peer.core.VoterPeerStatus;
 import dev.weir.metadata.v1.VoterStatusRequest;
 import dev.weir.metadata.v1.VoterStatusResponse;
@@ -75,12 +75,12 @@ public final class VoterAdmissionGate implements AutoCloseable {
     private final Supplier<ClusterImage> image;
     private final LongFunction<ImageLookupResult> history;
     private final HaltCallback halt;
-    private final VoterStateFile file;
-    private final DiscardedLogGuard discarded;
+    private final VoterIntegrityFile file;
+    private final EmptyLogElectionGuard discarded;
     private final DuplicateVoterDetector duplicates;
 
     /// Must not be called while this object's monitor is held.
-    private final VoterStateWriter writer;
+    private final VoterIntegrityWriter writer;
 
     /// The address at which Ratis calls each voter: the first one that it was given, so that
     /// `quorum.voters` overrides the log.
@@ -117,13 +117,13 @@ public final class VoterAdmissionGate implements AutoCloseable {
         this.image = image;
         this.history = history;
         this.halt = halt;
-        file = new VoterStateFile(directory.path());
-        discarded = new DiscardedLogGuard(directory.path());
+        file = new VoterIntegrityFile(directory.path());
+        discarded = new EmptyLogElectionGuard(directory.path());
         duplicates = new DuplicateVoterDetector(self);
         var persisted = file.read();
-        var unknown = new RaftState(0, false, LogPosition.NONE, -1, new TreeMap<>());
+        var unknown = new RaftState(0, false, RaftLogPosition.NONE, -1, new TreeMap<>());
         admission = new VoterAdmission(self, start, persisted, unknown);
-        writer = new VoterStateWriter(persisted, this::state, this::write);
+        writer = new VoterIntegrityWriter(persisted, this::state, this::write);
     }
 
     /// Starts the checks. Call it once the Raft server has started.
@@ -209,7 +209,7 @@ public final class VoterAdmissionGate implements AutoCloseable {
     /// Returns the service that the other voters call.
     public ServerServiceDefinition service() {
         return ServerServiceDefinition.builder(SERVICE)
-                .addMethod(VoterCodec.GET_STATUS, this::startCall)
+                .addMethod(VoterStatusCodec.GET_STATUS, this::startCall)
                 .build();
     }
 
@@ -255,9 +255,11 @@ public final class VoterAdmissionGate implements AutoCloseable {
         }
         // After this timeout the caller retries, which occupies another thread.
         writer.persist(VoterStatusClient.CALL_TIMEOUT_MS);
-        var response = VoterCodec.encode(status);
-        report.entries().forEach(entry -> response.addEntries(VoterCodec.encode(entry)));
-        Optional.ofNullable(report.image()).map(VoterCodec::encode).ifPresent(response::setImage);
+        var response = VoterStatusCodec.encode(status);
+        report.entries().forEach(entry -> response.addEntries(VoterStatusCodec.encode(entry)));
+        Optional.ofNullable(report.image())
+                .map(VoterStatusCodec::encode)
+                .ifPresent(response::setImage);
         if (request.getIncludeTopics()) {
             response.putAllTopics(local.topics());
         }
@@ -312,7 +314,7 @@ public final class VoterAdmissionGate implements AutoCloseable {
                         .setIncludeTopics(withTopics);
         probe.addTo(request);
         var response = caller.call(request.build());
-        var status = VoterCodec.decode(response);
+        var status = VoterStatusCodec.decode(response);
         var result =
                 LogDivergenceChecker.compare(probe.samples(response), probe.term(), status.raft());
         var difference = "";
@@ -322,7 +324,7 @@ public final class VoterAdmissionGate implements AutoCloseable {
                 return;
             }
             difference =
-                    VoterDiagnostics.divergence(
+                    VoterAdmissionMessages.divergence(
                             self, peer, sample, local.topics(), response.getTopicsMap());
         }
         long lastIndex = status.raft().last().index();
@@ -361,22 +363,22 @@ public final class VoterAdmissionGate implements AutoCloseable {
                         + " voter will not rely on its own log for voting until it has caught up"
                         + " with the other voters",
                     directory,
-                    VoterDiagnostics.nodeId(peer));
+                    VoterAdmissionMessages.nodeId(peer));
         }
         if (before.isEmpty() && after.isPresent()) {
             LOG.error("Metadata conflict: {}. {}", after.get(), DIVERGENCE_REMEDY);
         } else if (before.isPresent() && after.isEmpty()) {
             LOG.info(
                     "The metadata log of node {} no longer contradicts this node's",
-                    VoterDiagnostics.nodeId(peer));
+                    VoterAdmissionMessages.nodeId(peer));
         }
     }
 
-    private synchronized PersistedVoterState state() {
+    private synchronized VoterIntegrityState state() {
         return admission.state();
     }
 
-    private void write(PersistedVoterState state) {
+    private void write(VoterIntegrityState state) {
         try {
             file.write(state);
         } catch (QuorumException e) {
@@ -397,7 +399,7 @@ public final class VoterAdmissionGate implements AutoCloseable {
                 new VoterAdmission.VoteRequest(
                         request.getPreVote(),
                         request.getCandidateTerm(),
-                        new LogPosition(last.getTerm(), last.getIndex()));
+                        new RaftLogPosition(last.getTerm(), last.getIndex()));
         synchronized (this) {
             return discarded.accepts(vote.last()) && admission.canVote(peer, vote);
         }
@@ -480,7 +482,8 @@ public final class VoterAdmissionGate implements AutoCloseable {
         for (var peer : callers.keySet()) {
             admission
                     .divergence(peer)
-                    .ifPresent(found -> divergences.put(VoterDiagnostics.nodeId(peer), found));
+                    .ifPresent(
+                            found -> divergences.put(VoterAdmissionMessages.nodeId(peer), found));
         }
         return divergences;
     }
@@ -492,7 +495,7 @@ public final class VoterAdmissionGate implements AutoCloseable {
                 .map(found -> found + ". " + DIVERGENCE_REMEDY)
                 .or(duplicates::blocker)
                 .or(() -> discarded.blocker(callers.keySet()))
-                .or(() -> admission.blocker().map(VoterDiagnostics::blocker));
+                .or(() -> admission.blocker().map(VoterAdmissionMessages::blocker));
     }
 
     /// Returns the detector of other processes with this node id.

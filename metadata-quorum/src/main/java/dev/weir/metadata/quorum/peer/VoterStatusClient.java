@@ -106,7 +106,7 @@ final class VoterStatusClient implements AutoCloseable {
             var response =
                     ClientCalls.blockingUnaryCall(
                             channel,
-                            VoterCodec.GET_STATUS,
+                            VoterStatusCodec.GET_STATUS,
                             CallOptions.DEFAULT.withDeadlineAfter(
                                     CALL_TIMEOUT_MS, TimeUnit.MILLISECONDS),
                             request);

@@ -9,7 +9,7 @@ import dev.weir.metadata.identity.MetadataDirectory;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.peer.core.LogDivergence;
-import dev.weir.metadata.quorum.peer.core.PersistedVoterState;
+import dev.weir.metadata.quorum.peer.core.VoterIntegrityState;
 import dev.weir.metadata.v1.VoterStatusRequest;
 
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -91,8 +91,8 @@ class VoterAdmissionGateTest {
         // The gate reports a persisted divergence only while it counts that node as a voter.
         var divergences =
                 new TreeMap<>(Map.of(name(2), new LogDivergence(UUID.randomUUID(), "", true)));
-        new VoterStateFile(temporary)
-                .write(new PersistedVoterState(List.of(), new TreeMap<>(), false, 0, divergences));
+        new VoterIntegrityFile(temporary)
+                .write(new VoterIntegrityState(List.of(), new TreeMap<>(), false, 0, divergences));
         // Status calls wait for the image, so they cause no further refresh.
         var image = new CompletableFuture<ClusterImage>();
         open(image::join);
@@ -176,7 +176,7 @@ class VoterAdmissionGateTest {
         var service =
                 ServerServiceDefinition.builder(VoterAdmissionGate.SERVICE)
                         .addMethod(
-                                VoterCodec.GET_STATUS,
+                                VoterStatusCodec.GET_STATUS,
                                 ServerCalls.asyncUnaryCall(
                                         (_, observer) -> {
                                             onCall.run();

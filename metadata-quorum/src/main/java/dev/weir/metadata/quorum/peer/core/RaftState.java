@@ -16,7 +16,7 @@ import java.util.TreeMap;
 public record RaftState(
         long term,
         boolean isLeader,
-        LogPosition last,
+        RaftLogPosition last,
         long commitIndex,
         SortedMap<String, String> voters) {
 

@@ -55,14 +55,14 @@ public final class VoterAdmission {
     private final Set<String> confirmed = new TreeSet<>();
 
     /// The lowest term and log position that a stale voter may vote for.
-    private record Floor(long term, LogPosition last) {}
+    private record Floor(long term, RaftLogPosition last) {}
 
     /// A request for a vote, sent or received.
     ///
     /// @param isPreVote whether it is a pre-vote, which changes no state
     /// @param term the candidate's term
     /// @param last the end of the candidate's log
-    public record VoteRequest(boolean isPreVote, long term, LogPosition last) {}
+    public record VoteRequest(boolean isPreVote, long term, RaftLogPosition last) {}
 
     /// The reason why a starting voter does not take part in the quorum yet.
     public sealed interface Blocker {
@@ -82,7 +82,7 @@ public final class VoterAdmission {
     /// @param start the random start id of this process
     /// @param state the state read from disk
     /// @param own this voter's Raft state
-    public VoterAdmission(String self, UUID start, PersistedVoterState state, RaftState own) {
+    public VoterAdmission(String self, UUID start, VoterIntegrityState state, RaftState own) {
         this.self = self;
         this.start = start;
         this.starts = new ArrayList<>(state.starts());
@@ -94,8 +94,8 @@ public final class VoterAdmission {
     }
 
     /// Returns the state that must be persisted.
-    public PersistedVoterState state() {
-        return new PersistedVoterState(starts, peerStarts, isStale, lostVoteTerm, divergences);
+    public VoterIntegrityState state() {
+        return new VoterIntegrityState(starts, peerStarts, isStale, lostVoteTerm, divergences);
     }
 
     /// Returns the response to a call from another voter.
@@ -257,7 +257,7 @@ public final class VoterAdmission {
     /// voters have responded to determine them.
     private Optional<Floor> floor() {
         long term = lostVoteTerm;
-        var last = LogPosition.NONE;
+        var last = RaftLogPosition.NONE;
         if (!isStale) {
             return Optional.of(new Floor(term, last));
         }

@@ -34,7 +34,7 @@ class LogDivergenceCheckerTest {
     }
 
     private static Result compareWithLeader(long term, Entry other) {
-        var leader = new RaftState(term, true, new LogPosition(term, 10), 9, new TreeMap<>());
+        var leader = new RaftState(term, true, new RaftLogPosition(term, 10), 9, new TreeMap<>());
         var uncommitted = new Sample(10, false, new Entry.Present(5, 1), other);
         return LogDivergenceChecker.compare(List.of(uncommitted), 5, leader);
     }

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc.produce;
+
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.StreamErrors;
+import dev.weir.broker.limits.ApiLimits;
+import dev.weir.broker.limits.MemoryBudget;
+import dev.weir.broker.limits.OpenStreamRegistry;
+import dev.weir.broker.metrics.RequestMeters;
+import dev.weir.broker.produce.ProduceSession;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.mailbox.StreamTimer;
+
+import java.util.concurrent.Executor;
+
+/// The dependencies and limits shared by a node's gRPC produce streams and `Append` calls.
+///
+/// @param dispatcher passes requests to the partitions
+/// @param partitionCounts notifies producers of topics' partition counts
+/// @param budget limits the bytes of in-flight requests
+/// @param workers a bounded pool that encodes and compresses structured records
+/// @param timers runs idle timeouts
+public record GrpcProduceDependencies(
+        ProduceRequestDispatcher dispatcher,
+        PartitionCountNotifier partitionCounts,
+        ApiLimits limits,
+        MemoryBudget budget,
+        Executor workers,
+        StreamTimer timers,
+        RequestMeters meters,
+        OpenStreamRegistry streams) {
+
+    ProduceSession newSession(RequestContext caller) {
+        return dispatcher.produceService().openSession(caller);
+    }
+
+    ApiError idleError() {
+        return StreamErrors.idle(limits.streamIdleMs());
+    }
+
+    ApiError stoppingError() {
+        return StreamErrors.stopping();
+    }
+}

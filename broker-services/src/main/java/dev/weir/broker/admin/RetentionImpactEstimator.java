@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.admin;
+
+import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.broker.metadata.TopicSettings;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.log.LogConfig;
+import dev.weir.mailbox.StreamTimer;
+import dev.weir.metadata.common.ConfigScope;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.ConfigsImage;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+/// Estimates which records a configuration change would delete (a [DeletionPlan]), by querying the
+/// leaders of the partitions whose retention or compaction settings become stricter. Thread-safe;
+/// does not block.
+record RetentionImpactEstimator(
+        MetadataSource metadata, EffectiveConfigs configs, NodeStorageAdmin.Locator nodes) {
+
+    private static final long RETRY_MS = 200;
+
+    /// Plans a change against this node's newest image.
+    ///
+    /// @param changes valid values; an empty one removes the key
+    /// @param timeoutMs how long leaders are retried; their partitions have no estimate after that
+    CompletableFuture<DeletionPlan> plan(
+            ConfigScope scope, Map<String, Optional<String>> changes, long timeoutMs) {
+        var before = metadata.image();
+        var after = withConfigChanges(before, scope, changes);
+        var queries = new ArrayList<RetentionImpactQuery>();
+        var names = new HashMap<UUID, String>();
+        for (var topicId : before.topics().idByName().values()) {
+            if (scope instanceof ConfigScope.Topic(var changed) && !changed.equals(topicId)) {
+                continue;
+            }
+            var topic = before.topics().topic(topicId).orElseThrow();
+            var oldConfig = logConfig(before, topicId);
+            var newConfig = logConfig(after, topicId);
+            names.put(topicId, topic.name());
+            for (int partition = 0; partition < topic.partitions().size(); partition++) {
+                RetentionImpactQuery.of(
+                                new TopicIdPartition(topicId, partition), oldConfig, newConfig)
+                        .ifPresent(queries::add);
+            }
+        }
+        var estimates = new ConcurrentHashMap<TopicIdPartition, RetentionImpactEstimate>();
+        return collect(queries, estimates, StreamTimer.nowMs() + timeoutMs)
+                .completeOnTimeout(true, timeoutMs, TimeUnit.MILLISECONDS)
+                .thenApply(
+                        _ ->
+                                new DeletionPlan(
+                                        queries.stream()
+                                                .map(RetentionImpactQuery::partition)
+                                                .map(
+                                                        id ->
+                                                                new DeletionPlan.Entry(
+                                                                        Objects.requireNonNull(
+                                                                                names.get(
+                                                                                        id
+                                                                                                .topicId())),
+                                                                        id.partition(),
+                                                                        Optional.ofNullable(
+                                                                                estimates.get(id))))
+                                                .filter(
+                                                        entry ->
+                                                                !entry.estimate()
+                                                                        .equals(
+                                                                                Optional.of(
+                                                                                        RetentionImpactEstimate
+                                                                                                .NONE)))
+                                                .toList()));
+    }
+
+    /// Queries the current leaders until every partition that has a leader is estimated or the
+    /// deadline passes.
+    private CompletableFuture<Boolean> collect(
+            List<RetentionImpactQuery> queries,
+            Map<TopicIdPartition, RetentionImpactEstimate> estimates,
+            long deadlineMs) {
+        var image = metadata.image();
+        var byLeader = new TreeMap<Integer, List<RetentionImpactQuery>>();
+        for (var query : queries) {
+            if (!estimates.containsKey(query.partition())) {
+                leader(image, query.partition())
+                        .ifPresent(
+                                node ->
+                                        byLeader.computeIfAbsent(node, _ -> new ArrayList<>())
+                                                .add(query));
+            }
+        }
+        long remainingMs = deadlineMs - StreamTimer.nowMs();
+        if (byLeader.isEmpty() || remainingMs <= 0) {
+            return CompletableFuture.completedFuture(true);
+        }
+        var calls = new ArrayList<CompletableFuture<?>>();
+        byLeader.forEach(
+                (node, leaderQueries) ->
+                        calls.add(
+                                nodes.of(node, remainingMs)
+                                        .estimate(leaderQueries)
+                                        .exceptionally(_ -> Map.of())
+                                        .thenAccept(
+                                                found ->
+                                                        found.forEach(
+                                                                (index, estimate) ->
+                                                                        estimates.put(
+                                                                                leaderQueries
+                                                                                        .get(index)
+                                                                                        .partition(),
+                                                                                estimate)))));
+        var delayed = CompletableFuture.delayedExecutor(RETRY_MS, TimeUnit.MILLISECONDS);
+        return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
+                .thenCompose(
+                        _ ->
+                                estimates.size() == queries.size()
+                                        ? CompletableFuture.completedFuture(true)
+                                        : CompletableFuture.supplyAsync(() -> true, delayed)
+                                                .thenCompose(
+                                                        _ ->
+                                                                collect(
+                                                                        queries,
+                                                                        estimates,
+                                                                        deadlineMs)));
+    }
+
+    private static OptionalInt leader(ClusterImage image, TopicIdPartition id) {
+        return image.topics()
+                .topic(id.topicId())
+                .map(topic -> topic.partitions().get(id.partition()).leader())
+                .orElse(OptionalInt.empty());
+    }
+
+    private LogConfig logConfig(ClusterImage image, UUID topicId) {
+        // The replication factor does not affect the log's settings.
+        return TopicSettings.of(
+                        image,
+                        configs.config().nodeId(),
+                        configs.config().dynamicDefaults(),
+                        topicId,
+                        1)
+                .log();
+    }
+
+    static ClusterImage withConfigChanges(
+            ClusterImage image, ConfigScope scope, Map<String, Optional<String>> changes) {
+        var values = image.configs().of(scope);
+        for (var change : changes.entrySet()) {
+            values =
+                    change.getValue().isPresent()
+                            ? values.plus(change.getKey(), change.getValue().get())
+                            : values.minus(change.getKey());
+        }
+        return image.withConfigs(new ConfigsImage(image.configs().byScope().plus(scope, values)));
+    }
+}

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.admin;
+
+import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.problem.NodeProblemRegistry;
+import dev.weir.broker.problem.core.HealthCode;
+import dev.weir.broker.problem.core.NodeProblem;
+import dev.weir.broker.problem.core.Severity;
+import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.metadata.config.ConfigResolver;
+import dev.weir.metadata.config.TopicDefaults;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.replica.storage.DataDirectories;
+import dev.weir.replica.storage.OrphanedPartition;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/// Warns the operator when this node keeps or deletes records differently than they may expect (ADR
+/// 0029). It reports three conditions in the log and as health problems: partition directories that
+/// are unknown to the cluster metadata (orphans), topic defaults in the configuration file that are
+/// ignored, and default retention that is suspended.
+///
+/// Thread-safe.
+public final class RetentionWarningMonitor {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RetentionWarningMonitor.class);
+
+    private final BrokerConfig config;
+    private final DataDirectories data;
+    private final NodeProblemRegistry problems;
+    private final Object orphanCheck = new Object();
+    private final Map<HealthCode, NodeProblem> raised =
+            new EnumMap<>(HealthCode.class); // Guarded by this.
+
+    public RetentionWarningMonitor(
+            BrokerConfig config, DataDirectories data, NodeProblemRegistry problems) {
+        this.config = config;
+        this.data = data;
+        this.problems = problems;
+    }
+
+    /// Evaluates a metadata image that this node's replicas have applied. Does not wait for the
+    /// disk.
+    public void onImage(ClusterImage image) {
+        TopicDefaults.metadataId(image)
+                .ifPresent(id -> data.onImageApplied(id, image.offset(), this::checkOrphans));
+        var unreported = TopicDefaults.unreportedBrokers(image);
+        // Ignore this node, whose own report is still in flight during startup.
+        boolean isPending =
+                !image.topics().idByName().isEmpty()
+                        && unreported.stream().anyMatch(id -> id != config.nodeId());
+        update(
+                HealthCode.TOPIC_DEFAULTS_PENDING,
+                isPending ? Optional.of(pending(unreported)) : Optional.empty());
+        update(
+                HealthCode.TOPIC_DEFAULTS_DIFFER,
+                unreported.isEmpty() ? differences(image) : Optional.empty());
+    }
+
+    static NodeProblem pending(List<Integer> unreported) {
+        return new NodeProblem(
+                HealthCode.TOPIC_DEFAULTS_PENDING,
+                Severity.DEGRADED,
+                "default retention is suspended until node(s) %s have reported the topic defaults from their configuration files"
+                        .formatted(unreported),
+                "Start these nodes with this version. If one will not return, remove it with 'weir"
+                        + " cluster remove-broker ID', which requires that it holds no replicas."
+                        + " Retention that is set for a topic or with 'weir cluster config' still"
+                        + " applies.");
+    }
+
+    private Optional<NodeProblem> differences(ClusterImage image) {
+        var file = config.dynamicDefaults();
+        if (file.isEmpty()) {
+            return Optional.empty();
+        }
+        var resolver = new ConfigResolver(image, config.nodeId(), file);
+        var differences = new ArrayList<String>();
+        var command = new StringBuilder("weir cluster config");
+        for (var key : TopicDefaults.keys()) {
+            var fileValue = file.get(key.name());
+            var cluster = resolver.forCluster(key).value();
+            if (fileValue != null && !TopicDefaults.isSame(key, fileValue, cluster)) {
+                var line =
+                        key.equals(ConfigKeys.MAX_MESSAGE_BYTES)
+                                ? BrokerConfigKey.MESSAGE_MAX_BYTES.name()
+                                : key.name();
+                differences.add(
+                        "%s is '%s' in the file and '%s' in the cluster"
+                                .formatted(line, fileValue, cluster));
+                command.append(" --config ").append(key.name()).append('=').append(fileValue);
+            }
+        }
+        if (differences.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new NodeProblem(
+                        HealthCode.TOPIC_DEFAULTS_DIFFER,
+                        Severity.DEGRADED,
+                        "topic defaults in its configuration file are ignored: "
+                                + String.join("; ", differences),
+                        "Remove these lines from the file and restart the node, or give the cluster the file's values with '%s'."
+                                .formatted(command)));
+    }
+
+    /// Evaluates the node's orphaned partitions. May wait for the disk.
+    public void checkOrphans() {
+        // Use a separate lock, because onImage needs this object's monitor and must not wait for
+        // the disk.
+        synchronized (orphanCheck) {
+            var orphans = data.orphans();
+            update(
+                    HealthCode.ORPHANED_PARTITIONS,
+                    orphans.isEmpty() ? Optional.empty() : Optional.of(orphaned(orphans)));
+        }
+    }
+
+    private NodeProblem orphaned(List<OrphanedPartition> orphans) {
+        var directories =
+                orphans.stream()
+                        .map(orphan -> String.valueOf(orphan.path().getParent()))
+                        .distinct()
+                        .toList();
+        return new NodeProblem(
+                HealthCode.ORPHANED_PARTITIONS,
+                Severity.DEGRADED,
+                "%d partition(s) in %s are unknown to the cluster's metadata, which may have been reformatted or rolled back; their records are kept but not served"
+                        .formatted(orphans.size(), String.join(", ", directories)),
+                "List them with 'weir broker delete-orphans %d --dry-run'. Recover the records with 'weir log restore' (see the runbook), then delete them with --yes."
+                        .formatted(config.nodeId()));
+    }
+
+    private synchronized void update(HealthCode code, Optional<NodeProblem> problem) {
+        if (problem.isEmpty()) {
+            if (raised.remove(code) != null) {
+                problems.clear(code);
+            }
+        } else if (!problem.get().equals(raised.put(code, problem.get()))) {
+            LOG.warn(
+                    "Node {}: {}. {}",
+                    config.nodeId(),
+                    problem.get().message(),
+                    problem.get().remedy());
+            problems.raise(problem.get());
+        }
+    }
+}

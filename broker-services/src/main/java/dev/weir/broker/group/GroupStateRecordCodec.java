@@ -1,0 +1,279 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.group;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+
+import dev.weir.api.internal.v1.GrantValue;
+import dev.weir.api.internal.v1.GroupKey;
+import dev.weir.api.internal.v1.GroupPartitionKey;
+import dev.weir.api.internal.v1.GroupValue;
+import dev.weir.api.internal.v1.InitialPartitionCountValue;
+import dev.weir.api.internal.v1.MemberValue;
+import dev.weir.api.internal.v1.OffsetValue;
+import dev.weir.broker.group.core.AssignmentStrategy;
+import dev.weir.broker.group.core.CommittedOffset;
+import dev.weir.broker.group.core.GroupStateRecord;
+import dev.weir.broker.group.core.GroupSubscription;
+import dev.weir.broker.group.core.InitialPartitionCount;
+import dev.weir.broker.group.core.MemberClientInfo;
+import dev.weir.broker.group.core.MemberState;
+import dev.weir.broker.group.core.OwnershipEpochs;
+import dev.weir.broker.group.core.TopicSelector;
+import dev.weir.common.TopicIdPartition;
+
+import org.jspecify.annotations.Nullable;
+
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+
+/// Encodes and decodes [GroupStateRecord]s as the keys and values of `__consumer_offsets`. The
+/// schema is `weir/internal/v1/groups.proto`.
+final class GroupStateRecordCodec {
+
+    private GroupStateRecordCodec() {}
+
+    /// A group record read from the log.
+    ///
+    /// @param metadataOffset the offset of the coordinator's metadata image when it wrote the
+    ///   record; 0 for a tombstone
+    record StoredRecord(GroupStateRecord record, long metadataOffset) {}
+
+    static byte[] key(GroupStateRecord record) {
+        var key = GroupKey.newBuilder().setGroup(record.group());
+        switch (record.key()) {
+            case GroupStateRecord.Key.OfMember(_, var memberId) -> key.setMemberId(memberId);
+            case GroupStateRecord.Key.OfOffset(_, var partition) ->
+                    key.setPartition(
+                            GroupPartitionKey.newBuilder()
+                                    .setTopicId(bytes(partition.topicId()))
+                                    .setPartition(partition.partition()));
+            case GroupStateRecord.Key.OfSelector(_, var selector) when selector.isPattern() ->
+                    key.setTopicPattern(selector.text());
+            case GroupStateRecord.Key.OfSelector(_, var selector) -> key.setTopic(selector.text());
+            case GroupStateRecord.Key.OfEmptiness _ -> key.setEmptyState(true);
+            case GroupStateRecord.Key.OfClassicMember(_, var memberId) ->
+                    key.setClassicMemberId(memberId);
+            case GroupStateRecord.Key.OfGeneration _ -> key.setGeneration(true);
+        }
+        return key.build().toByteArray();
+    }
+
+    /// Returns the encoded value, or null if the record is a tombstone.
+    ///
+    /// @param metadataOffset the offset of the metadata image that the record is based on
+    static byte @Nullable [] value(GroupStateRecord record, long metadataOffset) {
+        var value = GroupValue.newBuilder().setMetadataOffset(metadataOffset);
+        switch (record) {
+            case GroupStateRecord.MemberSaved(_, var member) -> value.setMember(value(member));
+            case GroupStateRecord.OffsetSaved(_, _, var offset) -> value.setOffset(value(offset));
+            case GroupStateRecord.InitialCountSaved(_, _, var initialCount) ->
+                    value.setInitialPartitionCount(value(initialCount));
+            case GroupStateRecord.GroupEmptied(_, long sinceMs) -> value.setEmptySinceMs(sinceMs);
+            case GroupStateRecord.ClassicMemberSaved(_, var member) ->
+                    value.setClassicMember(ClassicRecordCodec.of(member));
+            case GroupStateRecord.GenerationSaved(_, var generation) ->
+                    value.setGeneration(ClassicRecordCodec.of(generation));
+            case GroupStateRecord.ClassicMemberRemoved _,
+                    GroupStateRecord.GenerationRemoved _,
+                    GroupStateRecord.MemberRemoved _,
+                    GroupStateRecord.OffsetRemoved _,
+                    GroupStateRecord.InitialCountRemoved _,
+                    GroupStateRecord.GroupRemoved _ -> {
+                return null;
+            }
+        }
+        return value.build().toByteArray();
+    }
+
+    /// Decodes a record. A null value is a tombstone.
+    ///
+    /// @throws InvalidProtocolBufferException if the bytes are not a valid group record
+    static StoredRecord decode(ByteBuffer keyBytes, @Nullable ByteBuffer valueBytes)
+            throws InvalidProtocolBufferException {
+        var key = GroupKey.parseFrom(keyBytes.duplicate());
+        var value =
+                valueBytes == null
+                        ? GroupValue.getDefaultInstance()
+                        : GroupValue.parseFrom(valueBytes.duplicate());
+        var group = key.getGroup();
+        boolean isTombstone = valueBytes == null;
+        var record =
+                switch (key.getSubjectCase()) {
+                    case MEMBER_ID ->
+                            isTombstone
+                                    ? new GroupStateRecord.MemberRemoved(group, key.getMemberId())
+                                    : new GroupStateRecord.MemberSaved(
+                                            group, member(key.getMemberId(), value.getMember()));
+                    case PARTITION -> {
+                        var partition =
+                                partition(
+                                        key.getPartition().getTopicId(),
+                                        key.getPartition().getPartition());
+                        yield isTombstone
+                                ? new GroupStateRecord.OffsetRemoved(group, partition)
+                                : new GroupStateRecord.OffsetSaved(
+                                        group, partition, offset(value.getOffset()));
+                    }
+                    case TOPIC ->
+                            initialCountRecord(
+                                    group,
+                                    new TopicSelector(key.getTopic(), false),
+                                    isTombstone,
+                                    value);
+                    case TOPIC_PATTERN ->
+                            initialCountRecord(
+                                    group,
+                                    new TopicSelector(key.getTopicPattern(), true),
+                                    isTombstone,
+                                    value);
+                    case EMPTY_STATE ->
+                            isTombstone
+                                    ? new GroupStateRecord.GroupRemoved(group)
+                                    : new GroupStateRecord.GroupEmptied(
+                                            group, value.getEmptySinceMs());
+                    case CLASSIC_MEMBER_ID ->
+                            isTombstone
+                                    ? new GroupStateRecord.ClassicMemberRemoved(
+                                            group, key.getClassicMemberId())
+                                    : new GroupStateRecord.ClassicMemberSaved(
+                                            group,
+                                            ClassicRecordCodec.member(
+                                                    key.getClassicMemberId(),
+                                                    value.getClassicMember()));
+                    case GENERATION ->
+                            isTombstone
+                                    ? new GroupStateRecord.GenerationRemoved(group)
+                                    : new GroupStateRecord.GenerationSaved(
+                                            group,
+                                            ClassicRecordCodec.generation(value.getGeneration()));
+                    case SUBJECT_NOT_SET ->
+                            throw new InvalidProtocolBufferException(
+                                    "the key of the group record has no subject");
+                };
+        return new StoredRecord(record, value.getMetadataOffset());
+    }
+
+    private static GroupStateRecord initialCountRecord(
+            String group, TopicSelector selector, boolean isTombstone, GroupValue value)
+            throws InvalidProtocolBufferException {
+        if (isTombstone) {
+            return new GroupStateRecord.InitialCountRemoved(group, selector);
+        }
+        var initialCount = value.getInitialPartitionCount();
+        var topicId =
+                initialCount.getTopicId().isEmpty()
+                        ? Optional.<UUID>empty()
+                        : Optional.of(id(initialCount.getTopicId()));
+        return new GroupStateRecord.InitialCountSaved(
+                group, selector, new InitialPartitionCount(topicId, initialCount.getPartitions()));
+    }
+
+    private static InitialPartitionCountValue value(InitialPartitionCount initialCount) {
+        var value =
+                InitialPartitionCountValue.newBuilder().setPartitions(initialCount.partitions());
+        initialCount.topicId().ifPresent(id -> value.setTopicId(bytes(id)));
+        return value.build();
+    }
+
+    private static MemberValue value(MemberState member) {
+        var subscription = member.subscription();
+        var value =
+                MemberValue.newBuilder()
+                        .setInstanceId(member.instanceId())
+                        .setClientId(member.client().id())
+                        .setHost(member.client().host())
+                        .setUsesHeartbeats(member.client().usesHeartbeats())
+                        .setSuspended(member.client().isSuspended())
+                        .addAllTopics(subscription.topics())
+                        .setTopicPattern(subscription.pattern())
+                        .setAssignor(subscription.assignor().number())
+                        .setRack(subscription.rack())
+                        .setRebalanceTimeoutMs(member.rebalanceTimeoutMs())
+                        .setEpoch(member.epoch());
+        member.client().proxyIncarnation().ifPresent(process -> value.setProcess(bytes(process)));
+        member.ownership()
+                .forEach(
+                        (partition, grant) ->
+                                value.addGrants(
+                                        GrantValue.newBuilder()
+                                                .setTopicId(bytes(partition.topicId()))
+                                                .setPartition(partition.partition())
+                                                .setSinceEpoch(grant.assignedEpoch())
+                                                .setUntilEpoch(grant.revokedEpoch())));
+        return value.build();
+    }
+
+    private static MemberState member(String memberId, MemberValue value)
+            throws InvalidProtocolBufferException {
+        var grants = new TreeMap<TopicIdPartition, OwnershipEpochs>();
+        for (var grant : value.getGrantsList()) {
+            grants.put(
+                    partition(grant.getTopicId(), grant.getPartition()),
+                    new OwnershipEpochs(grant.getSinceEpoch(), grant.getUntilEpoch()));
+        }
+        return new MemberState(
+                memberId,
+                value.getInstanceId(),
+                new MemberClientInfo(
+                        value.getClientId(),
+                        value.getHost(),
+                        value.getUsesHeartbeats(),
+                        value.getProcess().isEmpty()
+                                ? Optional.empty()
+                                : Optional.of(id(value.getProcess())),
+                        value.getSuspended()),
+                new GroupSubscription(
+                        new TreeSet<>(value.getTopicsList()),
+                        value.getTopicPattern(),
+                        AssignmentStrategy.of(value.getAssignor()),
+                        value.getRack()),
+                value.getRebalanceTimeoutMs(),
+                value.getEpoch(),
+                grants);
+    }
+
+    private static OffsetValue value(CommittedOffset offset) {
+        var value =
+                OffsetValue.newBuilder()
+                        .setOffset(offset.offset())
+                        .setMetadata(offset.metadata())
+                        .setCommittedAtMs(offset.committedAtMs());
+        offset.leaderEpoch().ifPresent(value::setLeaderEpoch);
+        return value.build();
+    }
+
+    private static CommittedOffset offset(OffsetValue value) {
+        return new CommittedOffset(
+                value.getOffset(),
+                value.hasLeaderEpoch()
+                        ? OptionalInt.of(value.getLeaderEpoch())
+                        : OptionalInt.empty(),
+                value.getMetadata(),
+                value.getCommittedAtMs());
+    }
+
+    private static TopicIdPartition partition(ByteString topicId, int partition)
+            throws InvalidProtocolBufferException {
+        return new TopicIdPartition(id(topicId), partition);
+    }
+
+    private static UUID id(ByteString topicId) throws InvalidProtocolBufferException {
+        if (topicId.size() != 2 * Long.BYTES) {
+            throw new InvalidProtocolBufferException(
+                    "a topic id must have 16 bytes, not " + topicId.size());
+        }
+        var buffer = topicId.asReadOnlyByteBuffer();
+        return new UUID(buffer.getLong(), buffer.getLong());
+    }
+
+    private static ByteString bytes(UUID id) {
+        var buffer = ByteBuffer.allocate(2 * Long.BYTES);
+        buffer.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
+        return ByteString.copyFrom(buffer.flip());
+    }
+}

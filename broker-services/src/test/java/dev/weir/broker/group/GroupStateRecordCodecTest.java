@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+
+import dev.weir.broker.group.classic.core.ClassicMember;
+import dev.weir.broker.group.classic.core.ClassicProtocol;
+import dev.weir.broker.group.classic.core.Generation;
+import dev.weir.broker.group.classic.core.OpaqueBytes;
+import dev.weir.broker.group.core.AssignmentStrategy;
+import dev.weir.broker.group.core.CommittedOffset;
+import dev.weir.broker.group.core.GroupStateRecord;
+import dev.weir.broker.group.core.GroupSubscription;
+import dev.weir.broker.group.core.MemberClientInfo;
+import dev.weir.broker.group.core.MemberState;
+import dev.weir.broker.group.core.OwnershipEpochs;
+import dev.weir.common.TopicIdPartition;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/// Checks that group records survive a round trip through [GroupStateRecordCodec].
+class GroupStateRecordCodecTest {
+
+    private static final TopicIdPartition PARTITION = new TopicIdPartition(new UUID(1, 2), 3);
+
+    static Stream<GroupStateRecord> records() {
+        var member =
+                new MemberState(
+                        "m",
+                        "instance",
+                        new MemberClientInfo(
+                                "client", "host", true, Optional.of(new UUID(3, 4)), true),
+                        new GroupSubscription(
+                                new TreeSet<>(List.of("t")), "x.*", AssignmentStrategy.RACK, "r"),
+                        7,
+                        8,
+                        new TreeMap<>(Map.of(PARTITION, new OwnershipEpochs(4, 5))));
+        var classic =
+                new ClassicMember(
+                        "m",
+                        "instance",
+                        "client",
+                        "host",
+                        1,
+                        2,
+                        List.of(new ClassicProtocol("range", OpaqueBytes.of(new byte[] {1, 2}))),
+                        3,
+                        OpaqueBytes.of(new byte[] {4}));
+        return Stream.of(
+                new GroupStateRecord.MemberSaved("g", member),
+                new GroupStateRecord.MemberRemoved("g", "m"),
+                new GroupStateRecord.ClassicMemberSaved("g", classic),
+                new GroupStateRecord.ClassicMemberRemoved("g", "m"),
+                new GroupStateRecord.GenerationSaved(
+                        "g", new Generation(3, "consumer", "range", "m", 9)),
+                new GroupStateRecord.GenerationRemoved("g"),
+                new GroupStateRecord.OffsetSaved(
+                        "g", PARTITION, new CommittedOffset(5, "words", 6)),
+                new GroupStateRecord.OffsetSaved(
+                        "g", PARTITION, new CommittedOffset(5, OptionalInt.of(0), "", 6)),
+                new GroupStateRecord.OffsetRemoved("g", PARTITION),
+                new GroupStateRecord.GroupEmptied("g", 11),
+                new GroupStateRecord.GroupRemoved("g"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("records")
+    void recordsRoundTrip(GroupStateRecord record) throws InvalidProtocolBufferException {
+        var value = GroupStateRecordCodec.value(record, 99);
+
+        var stored =
+                GroupStateRecordCodec.decode(
+                        ByteBuffer.wrap(GroupStateRecordCodec.key(record)),
+                        value == null ? null : ByteBuffer.wrap(value));
+
+        assertThat(stored.record()).isEqualTo(record);
+        assertThat(stored.metadataOffset()).isEqualTo(value == null ? 0 : 99);
+    }
+}

@@ -1,0 +1,266 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log;
+
+import dev.weir.log.compaction.CompactionCheckpoint;
+import dev.weir.log.compaction.CompactionTask;
+import dev.weir.log.segment.LogSegment;
+import dev.weir.log.segment.PartitionFiles;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
+
+/// Decides when a partition's old segments are deleted or compacted. [SegmentedLog] then changes
+/// the segment list.
+///
+/// A segment is deleted only if it lies below the checkpointed start offset (see [LogStartState]),
+/// whether retention or a request to delete records moved that offset. No segment is deleted while
+/// a compaction is running.
+///
+/// Not thread-safe: used only by the log's writer. A [CompactionTask] runs concurrently on another
+/// thread.
+final class LogCleanupPlanner {
+
+    /// Limits the work of one call, because removing a segment renames two files.
+    private static final int MAX_REMOVALS_PER_CALL = 8;
+
+    /// The memory for the keys of one compaction, enough for about 500,000.
+    private static final int OFFSET_MAP_BYTES = 16 << 20;
+
+    private static final long RETAIN_FOREVER_MS = Long.MAX_VALUE;
+
+    /// The delay after a compaction that did not succeed.
+    private static final long COMPACTION_BACKOFF_MS = 10 * 60 * 1_000;
+
+    private final SegmentedLog log;
+    private final LogStartState start;
+    private final LogWritabilityState lifecycle;
+    private final PartitionFiles files;
+    private final CompactionCheckpoint compactionFile;
+
+    /// The wall-clock time of the first retention check with a trusted clock, or 0. No segment
+    /// without timestamps counts as older, because the log may have been opened while the clock was
+    /// behind.
+    private long firstRetentionCheckMs;
+
+    private @Nullable CompactionTask runningCompaction;
+    private long earliestCompactionMs = Long.MIN_VALUE;
+
+    LogCleanupPlanner(
+            SegmentedLog log,
+            LogStartState start,
+            LogWritabilityState lifecycle,
+            PartitionFiles files) {
+        this.log = log;
+        this.start = start;
+        this.lifecycle = lifecycle;
+        this.files = files;
+        this.compactionFile = log.compactionFile();
+    }
+
+    // Deletion
+
+    /// Returns the end offset of the leading segments that have no record timestamps and were last
+    /// appended to more than `retention.ms` ago, or 0 if there are none.
+    ///
+    /// Kafka uses the file's modification time for such segments. That time is not stored here, so
+    /// an upper bound is used: when a later segment was created, or else when the log was last
+    /// appended to or opened.
+    long expiredEndWithoutTimestamps(long nowMs) {
+        long retentionMs = log.config().retention().ageMs();
+        long endWithoutTimestamps = 0;
+        long expiredEnd = 0;
+        if (firstRetentionCheckMs == 0) {
+            firstRetentionCheckMs = nowMs;
+        }
+        if (retentionMs < 0 || nowMs - firstRetentionCheckMs <= retentionMs) {
+            return 0;
+        }
+        for (var segment : log.segments().all()) {
+            // Recovered and compacted segments have no creation time.
+            if (segment.createdMs() > 0 && nowMs - segment.createdMs() > retentionMs) {
+                expiredEnd = endWithoutTimestamps;
+            }
+            if (segment.maxTimestampMs() >= 0) {
+                break;
+            }
+            endWithoutTimestamps = segment.endOffset();
+        }
+        return nowMs - log.lastAppendMs() > retentionMs ? endWithoutTimestamps : expiredEnd;
+    }
+
+    /// Removes a limited number of the segments below the checkpointed start offset, oldest first.
+    ///
+    /// @return whether more segments can be removed
+    boolean removeExpiredSegments() {
+        for (var removed = 0; removed < MAX_REMOVALS_PER_CALL; removed++) {
+            if (!canRemoveFirstSegment()) {
+                return false;
+            }
+            log.removeFirstSegment();
+        }
+        return canRemoveFirstSegment();
+    }
+
+    /// A segment that still needs a flush stays until that flush has completed.
+    private boolean canRemoveFirstSegment() {
+        if (!lifecycle.isWritable()
+                || runningCompaction != null
+                || log.segments().all().isEmpty()) {
+            return false;
+        }
+        var first = log.segments().all().getFirst();
+        var isEmpty = first.baseOffset() == first.endOffset();
+        return !isEmpty && first.endOffset() <= start.checkpointedOffset() && !first.isDirty();
+    }
+
+    // Compaction
+
+    /// Seals the active segment if it is overdue for compaction, and returns whether it did.
+    boolean sealIfOverdue(long nowMs) {
+        var active = log.segments().last().orElse(null);
+        if (active == null
+                || active.isSealed()
+                || active.sizeBytes() == 0
+                || !lifecycle.isWritable()
+                || !isOverdue(active, nowMs)) {
+            return false;
+        }
+        log.sealActiveSegment();
+        return true;
+    }
+
+    /// Begins a compaction if one is due. See [PartitionLog#beginCompaction] for the parameters.
+    Optional<CompactionTask> beginCompaction(
+            long limitOffset,
+            long nowMs,
+            boolean mayRemoveTombstones,
+            BooleanSupplier mayBegin,
+            IntConsumer throttle) {
+        var due = segmentsDueForCompaction(limitOffset, nowMs);
+        if (due.isEmpty() || !mayBegin.getAsBoolean()) {
+            return Optional.empty();
+        }
+        var retained = tryRetainAll(due);
+        if (retained.isEmpty()) {
+            return Optional.empty();
+        }
+        var config = log.config();
+        var tombstoneRetentionMs =
+                mayRemoveTombstones ? config.compaction().deleteRetentionMs() : RETAIN_FOREVER_MS;
+        var run =
+                new CompactionTask(
+                        files,
+                        compactionFile,
+                        new CompactionTask.Parameters(
+                                retained,
+                                OFFSET_MAP_BYTES,
+                                config.segmentBytes(),
+                                config.indexIntervalBytes(),
+                                tombstoneRetentionMs,
+                                log.producers().lastOffsets(),
+                                nowMs,
+                                throttle));
+        runningCompaction = run;
+        return Optional.of(run);
+    }
+
+    /// Returns the segments that a compaction would process, or none if it is not yet worthwhile.
+    private List<LogSegment> segmentsDueForCompaction(long limitOffset, long nowMs) {
+        var config = log.config().compaction();
+        var mayBegin =
+                runningCompaction == null
+                        && lifecycle.isWritable()
+                        && nowMs >= earliestCompactionMs;
+        if (!config.isEnabled() || !mayBegin) {
+            return List.of();
+        }
+        var segments = compactableSegments(limitOffset, config.minLagMs(), nowMs);
+        var firstDirtyOffset = compactionFile.state().cleanedEndOffset();
+        var totalBytes = 0L;
+        var newBytes = 0L;
+        var hasOverdue = false;
+        for (var segment : segments) {
+            totalBytes += segment.sizeBytes();
+            if (segment.endOffset() > firstDirtyOffset) {
+                newBytes += segment.sizeBytes();
+                hasOverdue |= isOverdue(segment, nowMs);
+            }
+        }
+        // A compaction reads and writes all of these bytes, so it waits until half of them are new.
+        return hasOverdue || (newBytes > 0 && 2 * newBytes >= totalBytes) ? segments : List.of();
+    }
+
+    /// Whether `max.compaction.lag.ms` has passed since the segment's first append. That time is
+    /// not stored, so a recovered segment counts as overdue: compacting early keeps the deadline.
+    private boolean isOverdue(LogSegment segment, long nowMs) {
+        var config = log.config().compaction();
+        return config.hasMaxLag() && nowMs - segment.createdMs() >= config.maxLagMs();
+    }
+
+    /// Returns the leading segments that are sealed, durable, committed and old enough.
+    private List<LogSegment> compactableSegments(long limitOffset, long minLagMs, long nowMs) {
+        var segments = new ArrayList<LogSegment>();
+        for (var segment : log.segments().all()) {
+            // An empty segment was left by a full disk, and the next segment reuses its file name.
+            if (segment.sizeBytes() == 0
+                    || !segment.isSealed()
+                    || segment.isDirty()
+                    || segment.endOffset() > limitOffset
+                    || (minLagMs > 0 && nowMs - segment.maxTimestampMs() < minLagMs)) {
+                break;
+            }
+            segments.add(segment);
+        }
+        return segments;
+    }
+
+    /// Retains and returns all of the segments, or none if one of them cannot be retained.
+    private static List<LogSegment> tryRetainAll(List<LogSegment> segments) {
+        var retained = new ArrayList<LogSegment>();
+        for (var segment : segments) {
+            if (!segment.tryRetain()) {
+                retained.forEach(LogSegment::release);
+                return List.of();
+            }
+            retained.add(segment);
+        }
+        return retained;
+    }
+
+    /// Installs the segment that a compaction has prepared, or ends the compaction if there is
+    /// none.
+    ///
+    /// @return whether the compaction must be run again
+    boolean completeCompactionStep(CompactionTask run) {
+        var ready = run.pendingSwap();
+        if (ready == null) {
+            runningCompaction = null;
+            if (!run.madeProgress()) {
+                earliestCompactionMs = run.startedMs() + COMPACTION_BACKOFF_MS;
+            }
+            var failure = run.failure().orElse(null);
+            if (failure != null && !lifecycle.isClosed() && !leavesLogUsable(failure)) {
+                throw lifecycle.fail(failure);
+            }
+            return false;
+        }
+        if (lifecycle.isWritable() && compactionFile.isPlanned(ready.swap())) {
+            log.replaceCompactedSegments(ready);
+        } else {
+            run.cancel();
+        }
+        return true;
+    }
+
+    /// A corrupt batch does not make the log fail: the compaction has left the log unchanged, and
+    /// the corruption is reported to readers of that batch.
+    private static boolean leavesLogUsable(LogException failure) {
+        return LogWritabilityState.isRetriable(failure)
+                || failure instanceof LogException.CorruptLogException;
+    }
+}

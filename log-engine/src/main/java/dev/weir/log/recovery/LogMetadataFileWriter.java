@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.recovery;
+
+import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.segment.PartitionFiles;
+
+import java.util.List;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
+
+/// Writes the metadata files of a partition's log: the leader epoch history, producer snapshots and
+/// the log start offset.
+///
+/// A flush that began before a truncation or reset must not restore the older state. Each write
+/// therefore carries the log's generation, which those operations increment, and writes of an older
+/// generation are dropped.
+///
+/// Thread-safe: called by flush threads and by the log's writer.
+public final class LogMetadataFileWriter {
+
+    /// The number of recent snapshots to keep. Older ones would only speed up a deep truncation.
+    private static final int RETAINED_SNAPSHOTS = 3;
+
+    private final PartitionFiles files;
+    private final LongSupplier logStartOffset;
+    private final ReentrantLock lock = new ReentrantLock();
+    private long generation;
+    private LeaderEpochHistory writtenEpochs;
+
+    /// @param writtenEpochs the history that is currently on disk
+    /// @param logStartOffset supplies the current log start offset
+    public LogMetadataFileWriter(
+            PartitionFiles files, LeaderEpochHistory writtenEpochs, LongSupplier logStartOffset) {
+        this.files = files;
+        this.writtenEpochs = writtenEpochs;
+        this.logStartOffset = logStartOffset;
+    }
+
+    /// The encoded producer state at an offset, captured by the log's writer.
+    public static final class ProducerSnapshot {
+
+        private final long offset;
+        private final byte[] bytes;
+
+        public ProducerSnapshot(long offset, byte[] bytes) {
+            this.offset = offset;
+            this.bytes = bytes;
+        }
+
+        public long offset() {
+            return offset;
+        }
+    }
+
+    /// Starts a new generation. Later writes of older generations are dropped.
+    public void beginGeneration(long newGeneration) {
+        lock.lock();
+        try {
+            generation = newGeneration;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /// Writes the producer snapshot at the new log start offset, and then that offset. Durable on
+    /// return.
+    ///
+    /// @return `false`, without writing anything, if the generation has ended
+    public boolean writeLogStart(long expectedGeneration, ProducerSnapshot start) {
+        lock.lock();
+        try {
+            if (expectedGeneration != generation) {
+                return false;
+            }
+            files.writeProducerSnapshot(start.offset, start.bytes);
+            files.writeLogStart(start.offset);
+            return true;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /// Writes the epoch history if it has changed. Durable once the partition's directory is
+    /// synced.
+    public void writeEpochs(long expectedGeneration, LeaderEpochHistory epochs) {
+        lock.lock();
+        try {
+            if (expectedGeneration == generation && !epochs.equals(writtenEpochs)) {
+                files.writeEpochsUnsynced(epochs);
+                writtenEpochs = epochs;
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /// Writes the initial epoch history of a new log, without flushing it.
+    public void writeFirstEpochs(long expectedGeneration, LeaderEpochHistory epochs) {
+        lock.lock();
+        try {
+            if (expectedGeneration == generation && !epochs.equals(writtenEpochs)) {
+                files.writeFirstEpochs(epochs);
+                writtenEpochs = epochs;
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /// Writes the epoch history, if it has changed, and the snapshots, and deletes old snapshots.
+    /// The writes are durable on return. Does nothing if the generation has ended.
+    public void write(
+            long expectedGeneration, LeaderEpochHistory epochs, List<ProducerSnapshot> snapshots) {
+        lock.lock();
+        try {
+            if (expectedGeneration != generation) {
+                return;
+            }
+            if (!epochs.equals(writtenEpochs)) {
+                files.writeEpochs(epochs);
+                writtenEpochs = epochs;
+            }
+            for (var snapshot : snapshots) {
+                files.writeProducerSnapshot(snapshot.offset, snapshot.bytes);
+            }
+            if (!snapshots.isEmpty()) {
+                files.deleteOldProducerSnapshots(RETAINED_SNAPSHOTS, logStartOffset.getAsLong());
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+}

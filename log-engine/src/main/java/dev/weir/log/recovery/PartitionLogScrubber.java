@@ -1,0 +1,373 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.recovery;
+
+import dev.weir.log.LogException;
+import dev.weir.log.disk.DiskFile;
+import dev.weir.log.segment.ChecksummedBatchRange;
+import dev.weir.log.segment.LogSegment;
+import dev.weir.log.segment.PartitionFiles;
+import dev.weir.log.segment.SegmentList;
+import dev.weir.record.BatchValidationResult;
+import dev.weir.record.BatchValidator;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.IntConsumer;
+import java.util.function.Supplier;
+
+/// Scrubs a partition's log: verifies the stored batches against their checksums and repairs
+/// corrupt ranges with copies from other replicas.
+///
+/// A repair restores exactly the original bytes, including offsets and epochs, as the checksums in
+/// the segment index confirm. It can therefore overwrite the range in place, concurrently with
+/// other operations on the log. A crash during a repair leaves corruption that the next scan finds.
+///
+/// [#isCorrupt] is thread-safe. Only one scan may run at a time; it blocks on disk I/O and on reads
+/// from other replicas.
+public final class PartitionLogScrubber {
+
+    /// The number of bytes verified at a time. After a mismatch, each index interval in that range
+    /// is verified separately.
+    private static final int SCAN_CHUNK_BYTES = 256 << 10;
+
+    private final PartitionFiles files;
+    private final Supplier<SegmentList> segments;
+
+    public PartitionLogScrubber(PartitionFiles files, Supplier<SegmentList> segments) {
+        this.files = files;
+        this.segments = segments;
+    }
+
+    /// Reads intact copies of batches from other replicas. May block.
+    @FunctionalInterface
+    public interface RepairReader {
+
+        /// A reader for a log without other replicas, which never returns a copy.
+        RepairReader NONE = (_, _) -> Optional.empty();
+
+        /// Reads complete batches.
+        ///
+        /// @param offset an offset in the first batch
+        /// @param maxBytes the maximum number of bytes, except for the first batch
+        /// @return empty if no replica can currently provide them
+        Optional<ByteBuffer> read(long offset, int maxBytes);
+    }
+
+    /// The options of a scan.
+    ///
+    /// @param repairReader the source of copies for repairs
+    /// @param throttle receives the number of bytes read, and may block to limit the rate
+    /// @param startOffset the first readable offset; no replica serves records below it
+    /// @param nowMs the wall-clock time
+    public record Options(
+            RepairReader repairReader, IntConsumer throttle, long startOffset, long nowMs) {}
+
+    /// The result of scanning a segment.
+    ///
+    /// @param scannedBytes the number of bytes read
+    /// @param corruptRanges the number of corrupt ranges found
+    /// @param repairedRanges the number of those ranges that were repaired
+    public record ScanResult(long scannedBytes, int corruptRanges, int repairedRanges) {
+
+        static final ScanResult EMPTY = new ScanResult(0, 0, 0);
+    }
+
+    /// Returns whether any segment is known to be corrupt.
+    public boolean isCorrupt() {
+        for (var segment : segments.get().all()) {
+            if (segment.isCorrupt()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /// Returns the base offset of the first segment that is known to be corrupt, if any.
+    public OptionalLong firstCorruptSegment() {
+        return segments.get().all().stream()
+                .filter(LogSegment::isCorrupt)
+                .mapToLong(LogSegment::baseOffset)
+                .findFirst();
+    }
+
+    /// Returns the base offsets of the segments that can be scrubbed, ascending. These are the
+    /// sealed segments, and the active segment if it has settled data (see [LogSegment#settle]),
+    /// because it may not roll for years.
+    public List<Long> settledSegments() {
+        return segments.get().all().stream()
+                .filter(LogSegment::hasSettledData)
+                .map(LogSegment::baseOffset)
+                .toList();
+    }
+
+    /// Verifies one segment and repairs it where possible. Returns an empty result if the segment
+    /// no longer exists.
+    ///
+    /// @throws LogException if the disk has failed or is full
+    public ScanResult scan(long baseOffset, Options options) {
+        var found =
+                segments.get().all().stream().filter(s -> s.baseOffset() == baseOffset).findFirst();
+        if (found.isEmpty() || !found.get().tryRetain()) {
+            return ScanResult.EMPTY;
+        }
+        var segment = found.get();
+        try {
+            return new SegmentScan(segment, options).run();
+        } finally {
+            segment.release();
+        }
+    }
+
+    /// One scan of one segment.
+    private final class SegmentScan {
+
+        private final LogSegment segment;
+        private final Options options;
+        private ByteBuffer buffer;
+        private long scannedBytes;
+        private int corruptRanges;
+        private int repairedRanges;
+
+        /// Start positions of the pages that could not be read.
+        private final Set<Long> unreadable = new HashSet<>();
+
+        SegmentScan(LogSegment segment, Options options) {
+            this.segment = segment;
+            this.options = options;
+            this.buffer =
+                    ByteBuffer.allocateDirect(Math.min(SCAN_CHUNK_BYTES, segment.sizeBytes()));
+        }
+
+        ScanResult run() {
+            var before = segment.corruptionCount();
+            for (var next = next(0, SCAN_CHUNK_BYTES); next.isPresent(); ) {
+                var part = next.get();
+                next =
+                        next(
+                                readAndVerify(part) ? part.to().position() : repairWithin(part),
+                                SCAN_CHUNK_BYTES);
+            }
+            if (corruptRanges > repairedRanges) {
+                segment.markCorrupt();
+            } else {
+                segment.markRepaired(before);
+            }
+            return new ScanResult(scannedBytes, corruptRanges, repairedRanges);
+        }
+
+        private Optional<ChecksummedBatchRange> next(int position, int bytes) {
+            return ChecksummedBatchRange.covering(segment, position, position + bytes);
+        }
+
+        private boolean readAndVerify(ChecksummedBatchRange part) {
+            if (buffer.capacity() < part.sizeBytes()) {
+                buffer = ByteBuffer.allocateDirect(part.sizeBytes());
+            }
+            buffer.clear().limit(part.sizeBytes());
+            segment.file().read(part.from().position(), buffer, unreadable::add);
+            scannedBytes += buffer.position();
+            options.throttle().accept(buffer.position());
+            return part.isIntactFrom(options.startOffset(), buffer.flip());
+        }
+
+        /// Verifies each index interval of a corrupt range and repairs those that do not match.
+        ///
+        /// @return the position up to which the segment has been examined
+        private int repairWithin(ChecksummedBatchRange corrupt) {
+            var at = corrupt.from().position();
+            while (at < corrupt.to().position()) {
+                var one = next(at, 1).orElse(null);
+                if (one == null) {
+                    return corrupt.to().position(); // The segment was truncated concurrently.
+                }
+                // Skip data below the log start offset, which is never read and which no replica
+                // serves.
+                if (one.to().offset() > options.startOffset() && !readAndVerify(one)) {
+                    at = repairFrom(one);
+                } else {
+                    at = one.to().position();
+                }
+            }
+            return at;
+        }
+
+        /// Repairs a corrupt range, which is in the buffer, together with the following ranges that
+        /// share an unreadable page with it, because such a page has to be written at once.
+        ///
+        /// @return the end position of the last of these ranges
+        private int repairFrom(ChecksummedBatchRange first) {
+            var copies = new ArrayList<ByteBuffer>();
+            var isComplete = true;
+            var last = first;
+            while (true) {
+                var part = last;
+                var copy =
+                        isComplete
+                                ? copy(part).filter(it -> verifyCopy(part, it))
+                                : Optional.<ByteBuffer>empty();
+                isComplete = copy.isPresent();
+                if (isComplete) {
+                    copies.add(copy.orElseThrow());
+                    CorruptBytesArchive.save(files, part, buffer, options.nowMs());
+                }
+                int end = part.to().position();
+                var following = splitsUnreadablePage(end) ? next(end, 1).orElse(null) : null;
+                if (following == null) {
+                    break;
+                }
+                last = following;
+                var _ = readAndVerify(last);
+            }
+            var range = new ChecksummedBatchRange(first.from(), last.to());
+            corruptRanges++;
+            repairedRanges += isComplete && overwrite(range, copies) ? 1 : 0;
+            return range.to().position();
+        }
+
+        private boolean splitsUnreadablePage(long position) {
+            long inPage = position % DiskFile.PAGE_BYTES;
+            return inPage != 0 && unreadable.contains(position - inPage);
+        }
+
+        /// Pads the write to whole pages where they are unreadable, but only over bytes that are
+        /// not served: below the log start, or beyond the end of a sealed segment.
+        private boolean overwrite(ChecksummedBatchRange range, List<ByteBuffer> copies) {
+            int from = range.from().position();
+            int to = range.to().position();
+            int before = splitsUnreadablePage(from) ? from % DiskFile.PAGE_BYTES : 0;
+            int after = splitsUnreadablePage(to) ? Math.floorMod(-to, DiskFile.PAGE_BYTES) : 0;
+            if ((before > 0 && range.from().offset() > options.startOffset())
+                    || (after > 0 && !(segment.isSealed() && to == segment.sizeBytes()))
+                    || from > segment.file().sizeBytes()) {
+                return false;
+            }
+            // Use a single buffer, because a gathering write uses the channel position, which
+            // appends depend on.
+            var bytes = ByteBuffer.allocate(before + range.sizeBytes() + after).position(before);
+            copies.forEach(bytes::put);
+            segment.file().write(from - before, bytes.clear());
+            segment.file().flush();
+            unreadable.removeIf(page -> page >= from - before && page < to);
+            return next(from, range.sizeBytes()).filter(this::readAndVerify).isPresent();
+        }
+
+        private boolean verifyCopy(ChecksummedBatchRange part, ByteBuffer copy) {
+            if (!part.isIntactFrom(options.startOffset(), copy)) {
+                return part.matchesExceptChecksums(buffer, copy)
+                        && segment.rebuildChecksums(part, copy);
+            }
+            if (!part.hasMaxTimestampOf(copy)) {
+                // The index was built from the corrupt batch. Retention and lookups by time use it.
+                var _ = segment.rebuildChecksums(part, copy);
+            }
+            return true;
+        }
+
+        private Optional<ByteBuffer> copy(ChecksummedBatchRange part) {
+            var copy = ByteBuffer.allocate(part.sizeBytes());
+            var offset = copyBatchesBelowStart(part.from().offset(), copy);
+            while (copy.hasRemaining()) {
+                // A batch can contain the start offset, and replicas reject offsets below it.
+                long readOffset = Math.max(offset, options.startOffset());
+                var read = options.repairReader().read(readOffset, copy.remaining()).orElse(null);
+                var next = read == null ? offset : appendValidBatches(read, offset, copy);
+                if (next == offset) {
+                    return Optional.empty();
+                }
+                offset = next;
+            }
+            return Optional.of(copy.flip());
+        }
+
+        /// Copies the local batches below the log start offset, which no replica serves, and
+        /// returns the offset after them.
+        private long copyBatchesBelowStart(long offset, ByteBuffer copy) {
+            var next = offset;
+            for (var at = 0;
+                    BatchValidator.checkStoredHeader(buffer, at, buffer.limit() - at)
+                                    instanceof BatchValidationResult.Valid(var batch)
+                            && batch.baseOffset() >= next
+                            && batch.nextOffset() <= options.startOffset();
+                    at += batch.sizeBytes()) {
+                copy.put(batch.bytes());
+                next = batch.nextOffset();
+            }
+            return next;
+        }
+
+        /// Appends the valid batches of `read` that fit to `copy`. Returns the next offset to read,
+        /// which is `offset` if none was appended.
+        private long appendValidBatches(ByteBuffer read, long offset, ByteBuffer copy) {
+            var next = offset;
+            for (var at = read.position(); at < read.limit(); ) {
+                if (!(BatchValidator.checkStored(read, at, read.limit() - at)
+                                instanceof BatchValidationResult.Valid(var batch))
+                        || batch.baseOffset() < next
+                        || batch.sizeBytes() > copy.remaining()) {
+                    return next;
+                }
+                copy.put(batch.bytes());
+                next = batch.nextOffset();
+                at += batch.sizeBytes();
+            }
+            return next;
+        }
+    }
+
+    /// Saves corrupt bytes in separate `.damaged` files before they are overwritten, so that an
+    /// operator can examine the corruption.
+    private static final class CorruptBytesArchive {
+
+        private static final String SUFFIX = ".damaged";
+        private static final int MAX_FILES = 16;
+        private static final int MAX_BYTES = 1 << 20;
+        private static final long RETENTION_MS = 7L * 24 * 60 * 60 * 1_000;
+
+        static void save(
+                PartitionFiles files, ChecksummedBatchRange part, ByteBuffer bytes, long nowMs) {
+            var disk = files.context().disk();
+            try {
+                var kept =
+                        disk.list(files.directory()).stream()
+                                .filter(path -> path.toString().endsWith(SUFFIX))
+                                .toList();
+                for (var path : kept) {
+                    if (nowMs - savedAtMs(path.getFileName().toString()) > RETENTION_MS) {
+                        disk.delete(path);
+                    }
+                }
+                if (kept.size() >= MAX_FILES) {
+                    return;
+                }
+                var name = "%020d.%d%s".formatted(part.from().offset(), nowMs, SUFFIX);
+                var path = files.directory().resolve(name);
+                if (disk.exists(path)) {
+                    return;
+                }
+                try (var file = disk.create(path)) {
+                    var shown = bytes.duplicate();
+                    file.write(0, shown.limit(Math.min(shown.limit(), MAX_BYTES)));
+                    file.flush();
+                }
+            } catch (LogException.DiskFullException
+                    | LogException.ResourcesExhaustedException
+                    | LogException.MissingFileException e) {
+                // The repair matters more than saving the corrupt bytes.
+            }
+        }
+
+        private static long savedAtMs(String name) {
+            var parts = List.of(name.split("\\."));
+            try {
+                return Long.parseLong(parts.get(parts.size() - 2));
+            } catch (NumberFormatException | IndexOutOfBoundsException e) {
+                return Long.MAX_VALUE; // Not written by this class, so never delete it.
+            }
+        }
+    }
+}

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.core;
+
+import dev.weir.log.epoch.LeaderEpochHistory;
+
+/// The read-only view of a partition's log that the replica state machine uses. Results reflect all
+/// appended batches, whether or not they are flushed.
+public interface ReplicaLogView extends ProducerStateView {
+
+    /// Returns the first retained offset.
+    long logStartOffset();
+
+    /// Returns the leader epoch of the last batch, or -1 if the log never had one.
+    int latestEpoch();
+
+    /// Returns the start offset of each leader epoch in the log.
+    LeaderEpochHistory epochs();
+
+    /// Returns the starting state for a follower whose log does not overlap this one.
+    LogResetPoint resetPoint();
+}

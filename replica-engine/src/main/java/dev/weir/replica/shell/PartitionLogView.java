@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.shell;
+
+import dev.weir.log.PartitionLog;
+import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.producer.SequenceCheck;
+import dev.weir.replica.core.LogResetPoint;
+import dev.weir.replica.core.ReplicaLogView;
+
+import java.nio.ByteBuffer;
+
+/// Adapts a [PartitionLog] to the read-only [ReplicaLogView] interface that the replica state
+/// machine uses.
+///
+/// Not thread-safe: confined to the partition's mailbox.
+record PartitionLogView(PartitionLog log) implements ReplicaLogView {
+
+    @Override
+    public SequenceCheck check(
+            long producerId, short producerEpoch, int baseSequence, int recordCount, long nowMs) {
+        return log.checkSequence(producerId, producerEpoch, baseSequence, recordCount, nowMs);
+    }
+
+    @Override
+    public long logStartOffset() {
+        return log.logStartOffset();
+    }
+
+    @Override
+    public int latestEpoch() {
+        return log.latestEpoch();
+    }
+
+    @Override
+    public LeaderEpochHistory epochs() {
+        return log.epochs();
+    }
+
+    @Override
+    public LogResetPoint resetPoint() {
+        var start = log.logStartOffset();
+        return new LogResetPoint(
+                start,
+                ByteBuffer.wrap(log.epochs().truncateFromEnd(start).encode()),
+                ByteBuffer.wrap(log.producersAtStart()));
+    }
+}

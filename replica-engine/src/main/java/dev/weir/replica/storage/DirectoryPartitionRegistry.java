@@ -1,0 +1,627 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.storage;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.log.LogDirectory;
+import dev.weir.log.LogException;
+import dev.weir.log.recovery.RecoveryMode;
+import dev.weir.replica.Partition;
+import dev.weir.replica.ReplicaSalvage;
+import dev.weir.replica.core.PartitionAssignment;
+import dev.weir.replica.recovery.PostFailureRecovery;
+import dev.weir.replica.recovery.QuarantinePolicy;
+import dev.weir.replica.shell.LocalPartition;
+import dev.weir.replica.shell.PartitionContext;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+
+/// The [PartitionRegistry] of one data directory. Opens, updates and removes its partitions as the
+/// cluster metadata changes.
+///
+/// Lookups are thread-safe. [#apply] must be called by one thread at a time; [#reopen] may be
+/// called by another.
+final class DirectoryPartitionRegistry implements PartitionRegistry {
+
+    private static final Logger LOG = LoggerFactory.getLogger(DirectoryPartitionRegistry.class);
+
+    /// How long to wait for a partition to close, including its last flush.
+    private static final long CLOSE_TIMEOUT_MS = 10_000;
+
+    /// The number of partitions up to which all are opened as soon as they are assigned. That takes
+    /// little time and reveals corruption immediately.
+    static final int EAGER_OPEN_LIMIT = 200;
+
+    /// The maximum number of unopened partitions that each retention check opens.
+    private static final int MAX_LAZY_OPENS_PER_CHECK = 500;
+
+    private final LogDirectory directory;
+    private final PartitionContext context;
+    private final Executor recovery;
+
+    /// The high watermarks read from the checkpoint at startup, except those of partitions whose
+    /// files are gone.
+    private final ConcurrentHashMap<TopicIdPartition, Long> highWatermarks;
+
+    private final ConcurrentHashMap<TopicIdPartition, Partition> open = new ConcurrentHashMap<>();
+
+    /// The last applied assignment of each partition, used to detect changes. Guarded by
+    /// `applyLock`.
+    private final HashMap<TopicIdPartition, ReplicaAssignmentChange.Assigned> assigned =
+            new HashMap<>();
+
+    /// Removals that may still be running. Guarded by `applyLock`.
+    private final HashMap<TopicIdPartition, CompletableFuture<Void>> removals = new HashMap<>();
+
+    /// The partitions that failed to open because of a temporary shortage of resources, with the
+    /// recovery mode for the retry.
+    private final ConcurrentHashMap<TopicIdPartition, RecoveryMode> pendingRetries =
+            new ConcurrentHashMap<>();
+
+    /// The partitions whose logs are corrupt, with their recovery mode. Each is quarantined and
+    /// reopened empty as soon as the metadata shows that other replicas have all committed records.
+    private final ConcurrentHashMap<TopicIdPartition, RecoveryMode> corrupt =
+            new ConcurrentHashMap<>();
+
+    /// Offline partitions to open once this node is not their leader. Guarded by `applyLock`.
+    private final Set<TopicIdPartition> awaitingResignation = new HashSet<>();
+
+    private final QuarantineManager quarantine;
+    private final LogRepairManager repairs;
+
+    /// Held while metadata is applied and while partitions are reopened, so a reopen delays the
+    /// next image.
+    private final ReentrantLock applyLock = new ReentrantLock();
+
+    /// A version number that is incremented after each partition is opened or removed.
+    private final AtomicInteger changes = new AtomicInteger();
+
+    private volatile @Nullable OpenPartitionsCache cachedOpen;
+
+    /// The value of `changes` at the last check for deleted partition files. Accessed only by the
+    /// checkpoint task.
+    private int lastCheckedVersion;
+
+    /// @param version the value of `changes` when the list was built
+    private record OpenPartitionsCache(int version, List<LocalPartition> partitions) {}
+
+    private final StrayPartitionTracker strays;
+    private final Runnable onOpened;
+
+    /// The metadata offset of this incarnation's registration. Older images are rejected.
+    private volatile long registeredOffset = Long.MAX_VALUE;
+
+    private volatile boolean hasAppliedImage;
+
+    /// The partitions that had files when the first image was applied. Guarded by `applyLock`.
+    private Set<TopicIdPartition> filesAtStart = Set.of();
+
+    /// Whether any log has failed to open.
+    private volatile boolean hasOpenFailed;
+
+    /// @param highWatermarks the checkpointed high watermarks
+    /// @param onOpened called after each partition is opened
+    DirectoryPartitionRegistry(
+            LogDirectory directory,
+            PartitionContext context,
+            Executor recovery,
+            Map<TopicIdPartition, Long> highWatermarks,
+            StrayPartitionTracker strays,
+            Runnable onOpened) {
+        this.directory = directory;
+        this.context = context;
+        this.recovery = recovery;
+        this.highWatermarks = new ConcurrentHashMap<>(highWatermarks);
+        this.strays = strays;
+        this.onOpened = onOpened;
+        this.quarantine = new QuarantineManager(directory, context);
+        this.repairs = new LogRepairManager(directory, this, quarantine, context);
+    }
+
+    LogRepairManager repairs() {
+        return repairs;
+    }
+
+    @Override
+    public Optional<ReplicaSalvage> salvage(TopicIdPartition id) {
+        return find(id).map(_ -> repairs.salvage(id));
+    }
+
+    void onRegistered(long metadataOffset) {
+        registeredOffset = metadataOffset;
+    }
+
+    @Override
+    public Optional<Partition> find(TopicIdPartition id) {
+        return Optional.ofNullable(open.get(id));
+    }
+
+    @Override
+    public void markUnverified(UUID directoryId) {
+        directory.markUnverified();
+    }
+
+    @Override
+    public Collection<Partition> all() {
+        return Collections.unmodifiableCollection(open.values());
+    }
+
+    @Override
+    public void apply(long metadataOffset, List<ReplicaAssignmentChange> changes) {
+        if (metadataOffset < registeredOffset) {
+            throw new IllegalStateException(
+                    "the metadata image at offset "
+                            + metadataOffset
+                            + " is older than this process's registration at offset "
+                            + registeredOffset);
+        }
+        applyLock.lock();
+        try {
+            apply(changes);
+            strays.onImageApplied(assigned.keySet(), metadataOffset);
+        } finally {
+            applyLock.unlock();
+        }
+    }
+
+    private void apply(List<ReplicaAssignmentChange> changes) {
+        // Post-failure recovery runs only for the first image, which lists all partitions. A later
+        // failure is recovered after the next restart.
+        var unverified = !hasAppliedImage && directory.isUnverified();
+        if (!hasAppliedImage) {
+            filesAtStart = strays.onDisk();
+        }
+        hasAppliedImage = true;
+        var opened =
+                changes.stream()
+                        .map(change -> apply(change, unverified))
+                        .flatMap(Optional::stream)
+                        .map(opening -> CompletableFuture.supplyAsync(opening, recovery))
+                        .map(
+                                activation ->
+                                        unverified
+                                                ? activation
+                                                : activation.thenApply(Activation::runNow))
+                        .toList();
+        opened.forEach(CompletableFuture::join);
+        if (unverified) {
+            // Clear the marker before acknowledging any write, because a second post-failure
+            // recovery could drop it.
+            markVerified();
+            opened.forEach(activation -> activation.join().runNow());
+        }
+    }
+
+    private void markVerified() {
+        if (hasOpenFailed) {
+            LOG.warn(
+                    "Not all logs could be recovered after the data directory's failure; recovery"
+                            + " runs again at the next start");
+            return;
+        }
+        try {
+            directory.markVerified();
+        } catch (LogException e) {
+            if (directory.failure().isEmpty()) {
+                throw e;
+            }
+            // The directory has failed again, so it is recovered once more after the next restart.
+            context.onLogFailure().accept(e);
+        }
+    }
+
+    /// The step that starts an opened partition and makes it visible to lookups.
+    @FunctionalInterface
+    private interface Activation {
+
+        Activation NONE = () -> {};
+
+        void run();
+
+        default Activation runNow() {
+            run();
+            return NONE;
+        }
+    }
+
+    /// Applies a change. An update of an open partition is queued immediately, so that a leadership
+    /// change does not wait for another log's recovery.
+    ///
+    /// @return the remaining work, which may block on the disk and must finish before the image
+    ///   counts as applied
+    private Optional<Supplier<Activation>> apply(
+            ReplicaAssignmentChange change, boolean unverified) {
+        return switch (change) {
+            case ReplicaAssignmentChange.Assigned next -> {
+                var last = assigned.put(next.id(), next);
+                if (last != null) {
+                    changePartition(last, next);
+                    yield maybeReopen(next);
+                }
+                var removal = removals.remove(next.id());
+                if (removal == null && !unverified && mayOpenLazily(next)) {
+                    open.put(next.id(), lazy(next));
+                    yield Optional.empty();
+                }
+                yield Optional.of(
+                        () -> {
+                            if (removal != null) {
+                                removal.join();
+                            }
+                            return openPartition(
+                                    next,
+                                    unverified ? postFailureMode(next) : RecoveryMode.KEEP_ALL);
+                        });
+            }
+            case ReplicaAssignmentChange.Removed(TopicIdPartition id) -> {
+                assigned.remove(id);
+                pendingRetries.remove(id);
+                corrupt.remove(id);
+                awaitingResignation.remove(id);
+                removals.values().removeIf(CompletableFuture::isDone);
+                removals.put(id, remove(id));
+                yield Optional.empty();
+            }
+        };
+    }
+
+    private boolean mayOpenLazily(ReplicaAssignmentChange.Assigned next) {
+        return assigned.size() > EAGER_OPEN_LIMIT
+                && LazyPartition.mayOpenLazily(next, context.identity().nodeId());
+    }
+
+    private LazyPartition lazy(ReplicaAssignmentChange.Assigned next) {
+        return new LazyPartition(
+                next,
+                context.identity().nodeId(),
+                filesAtStart.contains(next.id()),
+                lazyPartition -> recovery.execute(() -> open(lazyPartition)));
+    }
+
+    private void open(LazyPartition lazyPartition) {
+        var next = lazyPartition.assigned();
+        var opened = openOrOffline(next, RecoveryMode.KEEP_ALL);
+        start(next, opened, () -> {});
+        lazyPartition.onOpened(opened, () -> replace(lazyPartition, opened));
+        onOpened.run();
+    }
+
+    private void publish(TopicIdPartition id, Partition opened) {
+        open.put(id, opened);
+        changes.incrementAndGet();
+    }
+
+    /// Replaces the lazy partition with the opened one, unless it was removed in the meantime.
+    private void replace(LazyPartition lazyPartition, Partition opened) {
+        open.replace(lazyPartition.id(), lazyPartition, opened);
+        changes.incrementAndGet();
+    }
+
+    /// Opens some of the unused partitions that have files, because retention must apply to them
+    /// too.
+    private void openSomeLazyPartitions() {
+        lazy().stream()
+                .filter(LazyPartition::hasFiles)
+                .limit(MAX_LAZY_OPENS_PER_CHECK)
+                .forEach(LazyPartition::open);
+    }
+
+    private List<LazyPartition> lazy() {
+        return open.values().stream()
+                .filter(LazyPartition.class::isInstance)
+                .map(LazyPartition.class::cast)
+                .toList();
+    }
+
+    /// Prevents requests from opening any more partitions. Must be called before the open
+    /// partitions are closed.
+    ///
+    /// @return futures that complete when no partition is being opened
+    List<CompletableFuture<Void>> closeLazyPartitions() {
+        return lazy().stream()
+                .map(lazyPartition -> lazyPartition.close().<Void>thenApply(_ -> null))
+                .toList();
+    }
+
+    /// Returns whether any partition is offline because its log is not open.
+    boolean hasOffline() {
+        return open.values().stream().anyMatch(OfflinePartition.class::isInstance);
+    }
+
+    private Activation openPartition(ReplicaAssignmentChange.Assigned next, RecoveryMode mode) {
+        var opened = openOrOffline(next, mode);
+        return () -> {
+            start(next, opened, () -> publish(next.id(), opened));
+            onOpened.run();
+        };
+    }
+
+    private Partition openOrOffline(ReplicaAssignmentChange.Assigned next, RecoveryMode mode) {
+        Partition partition;
+        try {
+            partition = quarantine.open(next, mode, lastHighWatermark(next.id()));
+            pendingRetries.remove(next.id());
+            corrupt.remove(next.id());
+        } catch (RuntimeException e) {
+            // A failure of one partition must not prevent the others from opening.
+            LOG.atError()
+                    .addKeyValue("partition", next.id())
+                    .setCause(e)
+                    .log("Failed to open the partition's log; the replica is offline");
+            if (e instanceof LogException.ResourcesExhaustedException
+                    || e instanceof LogException.DiskFullException) {
+                pendingRetries.put(next.id(), mode);
+            } else {
+                pendingRetries.remove(next.id());
+            }
+            boolean isLost = QuarantinePolicy.isCorruption(e);
+            if (isLost) {
+                corrupt.put(next.id(), mode);
+            }
+            if (e instanceof LogException failure) {
+                context.onLogFailure().accept(failure);
+            }
+            hasOpenFailed = true;
+            partition =
+                    new OfflinePartition(next.id(), next.assignment(), e.getMessage() + "", isLost);
+        }
+        return partition;
+    }
+
+    private void start(ReplicaAssignmentChange.Assigned next, Partition opened, Runnable publish) {
+        if (opened instanceof LocalPartition local) {
+            local.start(next.assignment(), next.config(), next.logConfig(), publish);
+            // The partition was not notified of a directory failure that happened before it was
+            // published.
+            directory.failure().ifPresent(e -> local.onDirectoryFailed(e.getMessage() + ""));
+        } else {
+            publish.run();
+        }
+    }
+
+    private RecoveryMode postFailureMode(ReplicaAssignmentChange.Assigned next) {
+        return PostFailureRecovery.mode(next.assignment(), context.identity().nodeId());
+    }
+
+    /// Retries the partitions that failed to open because of a temporary shortage of resources.
+    /// Blocks on the disk.
+    void reopen() {
+        if (pendingRetries.isEmpty() || !applyLock.tryLock()) {
+            return;
+        }
+        try {
+            for (var entry : Map.copyOf(pendingRetries).entrySet()) {
+                var next = assigned.get(entry.getKey());
+                if (next != null) {
+                    openPartition(next, entry.getValue()).runNow();
+                }
+            }
+        } finally {
+            applyLock.unlock();
+        }
+    }
+
+    /// Closes a partition and then, unless it was removed meanwhile, its log. It stays offline
+    /// until [#reopenAsFollower]. Blocks on the disk.
+    <T> Optional<T> takeOffline(LocalPartition partition, String reason, Supplier<T> closeLog) {
+        partition.close().copy().orTimeout(CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS).join();
+        var id = partition.id();
+        applyLock.lock();
+        try {
+            var next = assigned.get(id);
+            if (next == null || !partition.equals(open.get(id))) {
+                return Optional.empty();
+            }
+            highWatermarks.put(id, partition.highWatermark());
+            publish(id, new OfflinePartition(id, next.assignment(), reason));
+            return Optional.of(closeLog.get());
+        } finally {
+            applyLock.unlock();
+        }
+    }
+
+    /// Opens an offline partition as soon as this node is not its leader. A leader must not resume
+    /// in the same epoch, because it has lost track of the ISR changes that it proposed.
+    void reopenAsFollower(TopicIdPartition id) {
+        applyLock.lock();
+        try {
+            var next = assigned.get(id);
+            if (next != null && open.get(id) instanceof OfflinePartition) {
+                awaitingResignation.add(id);
+                maybeReopen(next).ifPresent(opening -> opening.get().runNow());
+            }
+        } finally {
+            applyLock.unlock();
+        }
+    }
+
+    private Optional<Supplier<Activation>> maybeReopen(ReplicaAssignmentChange.Assigned next) {
+        var mode = corrupt.get(next.id());
+        int nodeId = context.identity().nodeId();
+        return (next.assignment().leaderId() != nodeId && awaitingResignation.remove(next.id()))
+                        || (mode != null
+                                && QuarantinePolicy.mayQuarantine(next.assignment(), nodeId))
+                ? Optional.of(
+                        () -> openPartition(next, mode == null ? RecoveryMode.KEEP_ALL : mode))
+                : Optional.empty();
+    }
+
+    /// Runs an action while no metadata is being applied, and returns the partition's current
+    /// assignment.
+    ///
+    /// @throws IllegalStateException unless the partition is still leaderless in `leaderEpoch`
+    ReplicaAssignmentChange.Assigned whileLeaderless(
+            TopicIdPartition id, int leaderEpoch, Runnable action) {
+        applyLock.lock();
+        try {
+            var next = assigned.get(id);
+            if (next == null
+                    || next.assignment().leaderId() != PartitionAssignment.NO_LEADER
+                    || next.assignment().leaderEpoch() != leaderEpoch) {
+                throw new IllegalStateException("the partition changed during the salvage");
+            }
+            action.run();
+            return next;
+        } finally {
+            applyLock.unlock();
+        }
+    }
+
+    private void changePartition(
+            ReplicaAssignmentChange.Assigned last, ReplicaAssignmentChange.Assigned next) {
+        if (next.equals(last)) {
+            return;
+        }
+        switch (open.get(next.id())) {
+            case LocalPartition partition -> {
+                partition.applyImage(next.assignment(), next.config(), next.logConfig());
+                quarantine.onAssignment(partition, next.assignment());
+            }
+            case LazyPartition lazyPartition -> lazyPartition.update(next);
+            case OfflinePartition offline -> open.put(next.id(), offline.with(next.assignment()));
+            case null, default ->
+                    throw new IllegalStateException(
+                            "partition " + next.id() + " is assigned but not open");
+        }
+    }
+
+    /// Closes a partition and deletes its files asynchronously.
+    private CompletableFuture<Void> remove(TopicIdPartition id) {
+        var last = open.remove(id);
+        changes.incrementAndGet();
+        var closed =
+                last instanceof LazyPartition lazyPartition
+                        ? lazyPartition.close().thenCompose(DirectoryPartitionRegistry::close)
+                        : close(last);
+        return closed.orTimeout(CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                .handleAsync(
+                        (_, timeout) -> {
+                            if (timeout == null) {
+                                delete(id);
+                            } else {
+                                // A flush is still using the files. They become a stray partition
+                                // at the next start.
+                                LOG.atError()
+                                        .addKeyValue("partition", id)
+                                        .log(
+                                                "Failed to close a removed partition; its files"
+                                                        + " were not deleted");
+                            }
+                            return null;
+                        },
+                        recovery);
+    }
+
+    private static CompletableFuture<Void> close(@Nullable Partition partition) {
+        return partition instanceof LocalPartition local
+                ? local.close().copy()
+                : CompletableFuture.completedFuture(null);
+    }
+
+    private void delete(TopicIdPartition id) {
+        try {
+            directory.delete(id);
+        } catch (LogException e) {
+            LOG.atError()
+                    .addKeyValue("partition", id)
+                    .setCause(e)
+                    .log(
+                            "Failed to delete the files of a removed partition; they will be"
+                                    + " deleted later as a stray partition");
+            context.onLogFailure().accept(e);
+        }
+    }
+
+    /// Takes all open partitions offline after the directory failed.
+    void onDirectoryFailed(String reason) {
+        openPartitions().forEach(partition -> partition.onDirectoryFailed(reason));
+    }
+
+    /// Returns whether the directory has no partitions.
+    boolean isEmpty() {
+        return open.isEmpty();
+    }
+
+    /// Queues a tick for each partition that needs one.
+    void tick() {
+        openPartitions().forEach(LocalPartition::tick);
+    }
+
+    /// Starts retention and compaction for the directory's partitions.
+    void clean() {
+        openPartitions().forEach(LocalPartition::clean);
+        openSomeLazyPartitions();
+    }
+
+    /// Seals and compacts segments that are older than their topic's `max.compaction.lag.ms`.
+    void checkCompactionLag() {
+        openPartitions().forEach(LocalPartition::checkCompactionLag);
+    }
+
+    /// Deletes expired stray partitions and quarantined logs. Blocks on the disk.
+    void removeStrays() {
+        strays.deleteExpired();
+        if (hasAppliedImage) {
+            quarantine.deleteExpired(this, strays);
+        }
+    }
+
+    long lastHighWatermark(TopicIdPartition id) {
+        return highWatermarks.getOrDefault(id, 0L);
+    }
+
+    /// Returns the high watermarks of the open partitions, and the last known ones of the others.
+    Map<TopicIdPartition, Long> highWatermarks() {
+        var result = new HashMap<TopicIdPartition, Long>();
+        openPartitions()
+                .forEach(partition -> result.put(partition.id(), partition.highWatermark()));
+        var others = new HashMap<>(highWatermarks);
+        others.keySet().removeAll(result.keySet());
+        var change = changes.get();
+        if (change != lastCheckedVersion && !open.keySet().containsAll(others.keySet())) {
+            lastCheckedVersion = change;
+            var onDisk = Set.copyOf(directory.partitions());
+            others.keySet().removeIf(id -> !open.containsKey(id) && !onDisk.contains(id));
+            highWatermarks
+                    .keySet()
+                    .removeIf(id -> !others.containsKey(id) && !result.containsKey(id));
+        }
+        result.putAll(others);
+        return result;
+    }
+
+    List<LocalPartition> openPartitions() {
+        // Cached, because timers call this many times a second.
+        var cached = cachedOpen;
+        var count = changes.get();
+        if (cached == null || cached.version() != count) {
+            cached =
+                    new OpenPartitionsCache(
+                            count,
+                            open.values().stream()
+                                    .filter(LocalPartition.class::isInstance)
+                                    .map(LocalPartition.class::cast)
+                                    .toList());
+            cachedOpen = cached;
+        }
+        return cached.partitions();
+    }
+}
