@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// An opaque handle that identifies a produce request in the replica state machine. The caller's
-/// implementation holds the batch and the listener; the state machine only passes it back in
-/// effects. Compared by identity.
+/// An opaque handle for one produce request, which lets the replica state machine refer to the
+/// request without holding its batch or its response callback. The state machine returns the handle
+/// in the actions that it requests, such as appending the batch. Compared by identity.
 public interface ProduceTicket {}

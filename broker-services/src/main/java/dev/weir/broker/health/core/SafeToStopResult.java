@@ -27,10 +27,10 @@ public record SafeToStopResult(boolean safeToStop, String reason) {
             int remaining = quorum.availableVoters() - 1;
             return new SafeToStopResult(
                     false,
-                    "the metadata quorum needs it: "
+                    "the metadata quorum would lose its majority: only "
                             + remaining
                             + (remaining == 1 ? " other voter is" : " other voters are")
-                            + " in contact");
+                            + " available");
         }
         if (facts.isFenced(nodeId)) {
             return new SafeToStopResult(true, "it is already fenced");

@@ -88,7 +88,8 @@ class HealthEvaluatorTest {
                 .isEqualTo(
                         new SafeToStopResult(
                                 false,
-                                "the metadata quorum needs it: 1 other voter is in contact"));
+                                "the metadata quorum would lose its majority: only 1 other voter is"
+                                        + " available"));
     }
 
     @Test
