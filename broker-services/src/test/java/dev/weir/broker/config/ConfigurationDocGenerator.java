@@ -35,12 +35,13 @@ final class ConfigurationDocGenerator {
                 - The units for durations are `ms`, `s`, `m` (minutes), `h` and `d`.
                 - The units for sizes are `B`, `KiB`, `MiB`, `GiB` and `TiB`.
 
-                Ambiguous units such as `M` and `GB` are rejected. Values are stored as plain numbers. Requests over the Kafka protocol
-                must use plain numbers.
+                Ambiguous units such as `M` and `GB` are rejected. A value with a unit is converted and stored as a plain number, so
+                `retention.ms=7d` becomes `604800000`. Requests over the Kafka protocol cannot use units.
 
                 ## Node configuration
 
-                A node reads these keys when it starts. A change takes effect after a restart, unless the description says otherwise.
+                A node reads the following keys from its configuration file when it starts. A change takes effect after a restart,
+                unless the description says otherwise.
 
                 | key | type | default | values | description |
                 |---|---|---|---|---|
@@ -67,11 +68,14 @@ final class ConfigurationDocGenerator {
                 does now. It now limits the size of record batches, as in Kafka. If a file sets `message.max.bytes` but not
                 `grpc.max.message.bytes`, the node logs a warning and interprets the value as follows:
 
-                - If the file also sets `batch.max.bytes`, or if the value is above 32 MiB, the value is the gRPC limit.
-                - Otherwise, the value is the batch limit. If it is above 4 MiB, the gRPC limit is raised to the same value.
+                - `message.max.bytes` limits gRPC messages (its old meaning) if the file also sets `batch.max.bytes`, the former name of
+                  the batch limit, or if the value is above 32 MiB, the largest possible batch size.
+                - Otherwise, `message.max.bytes` limits record batches. If it is above the default gRPC limit of 4 MiB, that limit is
+                  raised to the same value, so that requests that were accepted before an upgrade are still accepted.
 
-                As a batch limit, `message.max.bytes` is a topic default. It has no effect once the cluster has stored its
-                topic defaults. If the file and the cluster have different values, the health check reports
+                When `message.max.bytes` limits record batches, it is the default for topics that do not set `max.message.bytes`. The
+                cluster copies such defaults from the configuration files into its metadata only once, when it is created, so later
+                edits to the file do not change the limit. If the file and the cluster have different values, the health check reports
                 `TOPIC_DEFAULTS_DIFFER`.
 
                 ## Environment variables
