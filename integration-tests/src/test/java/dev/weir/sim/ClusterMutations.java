@@ -165,7 +165,7 @@ final class ClusterMutations {
                     new Mutation(
                             "repairs a corrupt range with its own corrupt bytes",
                             "M",
-                            "log-engine/src/main/java/dev/weir/log/recovery/PartitionLogScrubber.java",
+                            "log-engine/src/main/java/dev/weir/log/recovery/LogScrubber.java",
                             "? copy(part).filter(",
                             "? copy(part).map(it -> buffer.duplicate()).filter("),
                     new Mutation(

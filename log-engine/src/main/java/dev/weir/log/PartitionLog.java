@@ -7,7 +7,7 @@ import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.producer.SequenceCheck;
 import dev.weir.log.recovery.LogRecovery;
-import dev.weir.log.recovery.PartitionLogScrubber;
+import dev.weir.log.recovery.LogScrubber;
 import dev.weir.log.recovery.RecoveryMode;
 import dev.weir.log.recovery.RecoveryReport;
 import dev.weir.log.segment.LogSegment;
@@ -53,7 +53,7 @@ public final class PartitionLog implements AutoCloseable {
     private final SegmentedLog log;
     private final LogCleanupPlanner cleaner;
     private final LogReader reader;
-    private final PartitionLogScrubber scrub;
+    private final LogScrubber scrub;
     private final WriteRateMeter writes = new WriteRateMeter();
 
     private PartitionLog(
@@ -73,7 +73,7 @@ public final class PartitionLog implements AutoCloseable {
         this.log = new SegmentedLog(directory, partition, opening, config, lifecycle, startState);
         this.cleaner = new LogCleanupPlanner(log, startState, lifecycle, files);
         this.reader = new LogReader(path, files.context(), log::segments);
-        this.scrub = new PartitionLogScrubber(files, log::segments);
+        this.scrub = new LogScrubber(files, log::segments);
     }
 
     /// Opens and recovers a partition's log. Blocks on disk I/O; all recovered data is durable on
@@ -434,7 +434,7 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     /// Returns the scrubber, which detects and repairs corruption in this log.
-    public PartitionLogScrubber scrub() {
+    public LogScrubber scrub() {
         return scrub;
     }
 

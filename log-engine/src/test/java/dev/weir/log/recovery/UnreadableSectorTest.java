@@ -63,8 +63,7 @@ class UnreadableSectorTest {
                 var log = open(directory)) {
             assertThatThrownBy(() -> LogFixture.batches(log, 0, 1_000))
                     .isInstanceOf(LogException.CorruptLogException.class);
-            assertThat(scrub(log, PartitionLogScrubber.RepairReader.NONE).repairedRanges())
-                    .isZero();
+            assertThat(scrub(log, LogScrubber.RepairReader.NONE).repairedRanges()).isZero();
 
             var found = scrub(log, (offset, _) -> Optional.of(written.get((int) offset)));
 
@@ -179,9 +178,8 @@ class UnreadableSectorTest {
         return PartitionLog.open(directory, LogFixture.PARTITION, CONFIG, 0);
     }
 
-    private static PartitionLogScrubber.ScanResult scrub(
-            PartitionLog log, PartitionLogScrubber.RepairReader copies) {
-        return log.scrub().scan(0, new PartitionLogScrubber.Options(copies, _ -> {}, 0, 0));
+    private static LogScrubber.ScanResult scrub(PartitionLog log, LogScrubber.RepairReader copies) {
+        return log.scrub().scan(0, new LogScrubber.Options(copies, _ -> {}, 0, 0));
     }
 
     private Path file(long baseOffset, String suffix) {

@@ -6,7 +6,7 @@ import dev.weir.log.LogConfig;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.producer.ActiveProducer;
-import dev.weir.log.recovery.PartitionLogScrubber;
+import dev.weir.log.recovery.LogScrubber;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.mailbox.Mailbox;
 import dev.weir.record.BatchValidationResult;
@@ -485,14 +485,13 @@ public final class LocalPartition implements Partition {
     ///
     /// @param baseOffset the base offset of the segment
     /// @param throttle called with the number of bytes read; may block
-    public PartitionLogScrubber.ScanResult scrub(long baseOffset, IntConsumer throttle) {
+    public LogScrubber.ScanResult scrub(long baseOffset, IntConsumer throttle) {
         var nowMs = services.clocks().wallMs().getAsLong();
         var startOffset = processor.view().startOffset(log.logStartOffset());
         return log.scrub()
                 .scan(
                         baseOffset,
-                        new PartitionLogScrubber.Options(
-                                repairSource, throttle, startOffset, nowMs));
+                        new LogScrubber.Options(repairSource, throttle, startOffset, nowMs));
     }
 
     /// Returns the log, so that the data directory can close it after [#close] or delete it.

@@ -3,7 +3,7 @@ package dev.weir.replica.shell;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogSlice;
-import dev.weir.log.recovery.PartitionLogScrubber;
+import dev.weir.log.recovery.LogScrubber;
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
 import dev.weir.replica.ReplicaLinks;
@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 /// on this node.
 ///
 /// Thread-safe.
-final class RepairSource implements PartitionLogScrubber.RepairReader {
+final class RepairSource implements LogScrubber.RepairReader {
 
     private final TopicIdPartition partition;
     private final ReplicaLinks links;

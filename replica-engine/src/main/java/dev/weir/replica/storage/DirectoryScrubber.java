@@ -3,7 +3,7 @@ package dev.weir.replica.storage;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogException;
-import dev.weir.log.recovery.PartitionLogScrubber;
+import dev.weir.log.recovery.LogScrubber;
 import dev.weir.mailbox.IdleAwarePeriodicTask;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.mailbox.PeriodicTask;
@@ -205,7 +205,7 @@ public final class DirectoryScrubber implements AutoCloseable {
     }
 
     private void recordResult(
-            LocalPartition partition, long baseOffset, PartitionLogScrubber.ScanResult result) {
+            LocalPartition partition, long baseOffset, LogScrubber.ScanResult result) {
         scannedBytes.add(result.scannedBytes());
         corruptRanges.add(result.corruptRanges());
         repairedRanges.add(result.repairedRanges());

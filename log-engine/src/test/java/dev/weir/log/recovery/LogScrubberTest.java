@@ -30,7 +30,7 @@ import java.util.TreeMap;
 
 /// Corrupts segments on a simulated disk and checks that reads and the scrubber detect the
 /// corruption, and that the scrubber repairs it from an intact replica.
-class PartitionLogScrubberTest {
+class LogScrubberTest {
 
     private static final Path DIRECTORY = Path.of("/data");
     private static final int BATCHES = 60;
@@ -143,7 +143,7 @@ class PartitionLogScrubberTest {
                     end += batch.remaining();
                     corrupt.corrupt(allSegments(corrupt).getFirst(), end - 1, 1);
                 }
-                PartitionLogScrubber.RepairReader fromStart =
+                LogScrubber.RepairReader fromStart =
                         (offset, maxBytes) ->
                                 offset < startOffset
                                         ? Optional.empty()
@@ -210,10 +210,7 @@ class PartitionLogScrubberTest {
                 assertThat(log.scrub().firstCorruptSegment()).as(description).hasValue(0);
 
                 log.scrub()
-                        .scan(
-                                0,
-                                new PartitionLogScrubber.Options(
-                                        repairReaderOf(copy), _ -> {}, 0, NOW_MS));
+                        .scan(0, new LogScrubber.Options(repairReaderOf(copy), _ -> {}, 0, NOW_MS));
 
                 assertThat(log.scrub().isCorrupt()).as(description).isFalse();
                 assertThat(LogFixture.batches(log, 0, 1_000))
@@ -284,9 +281,7 @@ class PartitionLogScrubberTest {
                 // The repair persists across a restart, so no replica is needed again.
                 try (var directory = fixture.on(corrupt).open();
                         var log = LogFixture.log(directory)) {
-                    assertThat(
-                                    scrubAll(log, PartitionLogScrubber.RepairReader.NONE)
-                                            .corruptRanges())
+                    assertThat(scrubAll(log, LogScrubber.RepairReader.NONE).corruptRanges())
                             .isZero();
                     assertThat(log.offsetForTimestamp(2_000, 0, log.logEndOffset())).isEmpty();
                 }
@@ -301,7 +296,7 @@ class PartitionLogScrubberTest {
         var before = segments(corrupt);
         try (var directory = fixture.on(corrupt).open();
                 var log = LogFixture.log(directory)) {
-            var result = scrubAll(log, PartitionLogScrubber.RepairReader.NONE);
+            var result = scrubAll(log, LogScrubber.RepairReader.NONE);
             assertThat(result.corruptRanges()).isEqualTo(1);
             assertThat(result.repairedRanges()).isZero();
             assertThat(log.scrub().firstCorruptSegment()).isPresent();
@@ -316,7 +311,7 @@ class PartitionLogScrubberTest {
                 var copy = LogFixture.log(intactDirectory)) {
             var repairReader = repairReaderOf(copy);
             long deletedEnd = copy.segments().get(2).baseOffset() + 3;
-            PartitionLogScrubber.RepairReader undeleted =
+            LogScrubber.RepairReader undeleted =
                     (offset, maxBytes) ->
                             offset < deletedEnd
                                     ? Optional.empty()
@@ -409,14 +404,14 @@ class PartitionLogScrubberTest {
         }
     }
 
-    private static PartitionLogScrubber.ScanResult scrubAll(
-            PartitionLog log, PartitionLogScrubber.RepairReader repairReader) {
+    private static LogScrubber.ScanResult scrubAll(
+            PartitionLog log, LogScrubber.RepairReader repairReader) {
         return scrubAll(log, repairReader, log.logStartOffset());
     }
 
-    private static PartitionLogScrubber.ScanResult scrubAll(
-            PartitionLog log, PartitionLogScrubber.RepairReader repairReader, long startOffset) {
-        var options = new PartitionLogScrubber.Options(repairReader, _ -> {}, startOffset, NOW_MS);
+    private static LogScrubber.ScanResult scrubAll(
+            PartitionLog log, LogScrubber.RepairReader repairReader, long startOffset) {
+        var options = new LogScrubber.Options(repairReader, _ -> {}, startOffset, NOW_MS);
         var corrupt = 0;
         var repaired = 0;
         for (var baseOffset : log.scrub().settledSegments()) {
@@ -424,10 +419,10 @@ class PartitionLogScrubberTest {
             corrupt += result.corruptRanges();
             repaired += result.repairedRanges();
         }
-        return new PartitionLogScrubber.ScanResult(0, corrupt, repaired);
+        return new LogScrubber.ScanResult(0, corrupt, repaired);
     }
 
-    private static PartitionLogScrubber.RepairReader repairReaderOf(PartitionLog log) {
+    private static LogScrubber.RepairReader repairReaderOf(PartitionLog log) {
         return (offset, maxBytes) ->
                 log.read(offset, maxBytes, log.logEndOffset(), true)
                                 instanceof ReadResult.Batches(var slice)

@@ -29,7 +29,7 @@ import java.util.function.Supplier;
 ///
 /// [#isCorrupt] is thread-safe. Only one scan may run at a time; it blocks on disk I/O and on reads
 /// from other replicas.
-public final class PartitionLogScrubber {
+public final class LogScrubber {
 
     /// The number of bytes verified at a time. After a mismatch, each index interval in that range
     /// is verified separately.
@@ -38,7 +38,7 @@ public final class PartitionLogScrubber {
     private final PartitionFiles files;
     private final Supplier<SegmentList> segments;
 
-    public PartitionLogScrubber(PartitionFiles files, Supplier<SegmentList> segments) {
+    public LogScrubber(PartitionFiles files, Supplier<SegmentList> segments) {
         this.files = files;
         this.segments = segments;
     }
