@@ -37,13 +37,13 @@ final class ProtoCommand implements Callable<Integer> {
                     "google/rpc/error_details.proto",
                     "google/rpc/status.proto",
                     "weir/v1/admin.proto",
+                    "weir/v1/cluster_status.proto",
                     "weir/v1/common.proto",
                     "weir/v1/explain.proto",
                     "weir/v1/fetch.proto",
                     "weir/v1/group.proto",
                     "weir/v1/metadata.proto",
-                    "weir/v1/produce.proto",
-                    "weir/v1/cluster_status.proto");
+                    "weir/v1/produce.proto");
 
     @Parameters(
             paramLabel = "DIR",
