@@ -5,7 +5,8 @@ import java.util.Locale;
 
 /// A way of writing to a log segment that the append benchmark measures: how space is preallocated,
 /// and whether data is written through a file channel or a memory mapping. The log engine itself
-/// supports only channel writes over zeros, synced or unsynced.
+/// always preallocates by writing zeros, which it may or may not flush, and then writes records
+/// through a file channel.
 ///
 /// @param mapped whether batches are copied into a prefaulted mapping
 /// @param stepBytes the largest preallocation step

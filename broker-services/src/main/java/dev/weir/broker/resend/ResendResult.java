@@ -4,7 +4,8 @@ package dev.weir.broker.resend;
 import java.util.List;
 import java.util.Optional;
 
-/// The outcome of one step of a [RecordResender].
+/// The progress of copying records from a partition to another topic, after one bounded step of a
+/// [RecordResender].
 ///
 /// @param nextOffset the first source offset that was not examined
 /// @param matched the number of records before `nextOffset` that matched the filter

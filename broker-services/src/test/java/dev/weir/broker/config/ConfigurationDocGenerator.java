@@ -73,10 +73,10 @@ final class ConfigurationDocGenerator {
                 - Otherwise, `message.max.bytes` limits record batches. If it is above the default gRPC limit of 4 MiB, that limit is
                   raised to the same value, so that requests that were accepted before an upgrade are still accepted.
 
-                When `message.max.bytes` limits record batches, it is the default for topics that do not set `max.message.bytes`. The
-                cluster copies such defaults from the configuration files into its metadata only once, when it is created, so later
-                edits to the file do not change the limit. If the file and the cluster have different values, the health check reports
-                `TOPIC_DEFAULTS_DIFFER`.
+                When `message.max.bytes` limits record batches, it is the default for topics that do not set `max.message.bytes`. This
+                default is copied from the configuration files into the cluster metadata only once, when the cluster is created, so
+                later edits to a file do not change the limit. If a node's file and the cluster metadata have different values, the
+                health check reports `TOPIC_DEFAULTS_DIFFER`.
 
                 ## Environment variables
 
