@@ -40,7 +40,7 @@ final class NodeDirectoryInitializer {
         if (data.isPresent() && metadata.isPresent()) {
             throw new CommandFailedException(
                     config.dataDir()
-                            + " is formatted already: start the node with 'weir server', or use an"
+                            + " is already formatted: start the node with 'weir server', or use an"
                             + " empty directory");
         }
         if (data.isEmpty()) {

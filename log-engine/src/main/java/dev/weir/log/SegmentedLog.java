@@ -206,13 +206,15 @@ final class SegmentedLog {
     }
 
     private static void requireSize(RecordBatch batch, int bytes) {
-        if (batch.sizeBytes() != bytes || bytes > BufferedBatchReader.MAX_BATCH_BYTES) {
+        if (batch.sizeBytes() != bytes) {
             throw new IllegalArgumentException(
-                    "cannot append "
-                            + batch
-                            + ": it exceeds the maximum batch size or does not fill its buffer of "
-                            + bytes
-                            + " bytes");
+                    "cannot append %s: its header declares %d bytes, but its buffer has %d"
+                            .formatted(batch, batch.sizeBytes(), bytes));
+        }
+        if (bytes > BufferedBatchReader.MAX_BATCH_BYTES) {
+            throw new IllegalArgumentException(
+                    "cannot append %s: it has %d bytes, and the limit is %d"
+                            .formatted(batch, bytes, BufferedBatchReader.MAX_BATCH_BYTES));
         }
     }
 

@@ -12,8 +12,8 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
-/// Splits a request that names several groups by group coordinator and merges the responses
-/// (gateway mode).
+/// Splits a request for several groups into one request per coordinator, and merges the responses.
+/// Used in gateway mode, in which this node forwards requests on behalf of the client.
 ///
 /// @param groups extracts the group entries from a request
 /// @param name extracts the group id from an entry

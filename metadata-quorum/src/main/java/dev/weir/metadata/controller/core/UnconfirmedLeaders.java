@@ -12,9 +12,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /// Tracks newly elected partition leaders until their heartbeats show that they have learned of
-/// their election. Such a leader may fail before it ever leads, so until then the controller keeps
-/// fallback candidates: the partition's `recovering` replicas, which left the ISR or ELR after an
-/// unclean restart.
+/// their election.
+///
+/// A new leader may fail before it learns of its election. While it is unconfirmed, the controller
+/// therefore keeps the partition's `recovering` replicas as fallback candidates. These are replicas
+/// that left the ISR or ELR after an unclean restart.
 ///
 /// A leader confirms by sending a heartbeat whose metadata offset is at least that of its election.
 /// Only partitions with `recovering` replicas are tracked. Owned by the controller and kept in

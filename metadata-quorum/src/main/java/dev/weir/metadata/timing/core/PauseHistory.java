@@ -5,9 +5,9 @@ import java.util.ArrayDeque;
 import java.util.Comparator;
 
 /// Derives the pauses of a process from the lateness of a periodic tick. A pause is time in which
-/// the process could not run: CPU starvation, garbage collection, swapping or a suspended VM. A
-/// tick that is overdue counts as a pause in progress, so callers need not wait for it after a
-/// resume.
+/// the process could not run: CPU starvation, garbage collection, swapping or a suspended VM. An
+/// overdue tick counts as a pause in progress, so a pause is visible as soon as the process
+/// resumes, even before the tick has run.
 ///
 /// Not thread-safe. Times are monotonic milliseconds. Keeps at most [#MAX_PAUSES] pauses.
 public final class PauseHistory {
