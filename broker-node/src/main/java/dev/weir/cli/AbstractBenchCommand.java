@@ -177,8 +177,7 @@ abstract class AbstractBenchCommand extends ClientCommand {
             try {
                 var stat = Files.readString(Path.of("/proc", pid, "stat"));
                 // The command name is in parentheses and may contain any character, so search for
-                // the
-                // last ')'.
+                // the last ')'.
                 var fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
                 return (Long.parseLong(fields[UTIME]) + Long.parseLong(fields[STIME]))
                         / TICKS_PER_SECOND;

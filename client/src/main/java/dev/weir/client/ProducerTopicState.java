@@ -38,8 +38,8 @@ final class ProducerTopicState {
         /// must then wake the loop.
         volatile boolean wasSkipped;
 
-        /// Whether the partition no longer accepts records, so that the sender must look up the
-        /// topic again.
+        /// Whether the partition no longer accepts records, so that `send` must look up the topic
+        /// again.
         boolean isRetired;
 
         /// Whether a record has specified this partition explicitly. Its records must then not be

@@ -13,7 +13,7 @@ import java.util.List;
 /// @param nextOffset the offset that the next produced record gets
 /// @param lost the offset ranges that no available replica has, in ascending order
 /// @param skippedOffsets how many offsets just below `nextOffset` stay unused; nonzero if the
-///   newest records are lost, because no checkpoint may cover the last of them
+///   newest records are lost, because the last of them might not be in any checkpoint
 /// @param unavailableNodes the replicas whose files could not be read
 public record SalvageResult(
         int nodeId,

@@ -35,8 +35,8 @@ import java.util.function.IntConsumer;
 ///
 /// Every method may throw [LogException]. If an append throws [LogException.DiskFullException] or
 /// [LogException.ResourcesExhaustedException], the log is unchanged and the next append may
-/// succeed. Any other error fails the log permanently: it remains readable, but accepts no more
-/// appends or flushes.
+/// succeed. Any other [LogException] from an append fails the log permanently: it remains readable,
+/// but accepts no more appends or flushes.
 ///
 /// This class is a facade over four classes that each own part of the state. [SegmentedLog] owns
 /// the segment list, the end offsets, the epochs and the producer state, and lists the calls that

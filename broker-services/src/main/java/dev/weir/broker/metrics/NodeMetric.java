@@ -327,7 +327,8 @@ public enum NodeMetric {
         this.description = description;
     }
 
-    /// Returns the name that `/metrics` shows. Counters end in `_total`.
+    /// Returns the name that `/metrics` shows. Names follow the pattern
+    /// `weir_<area>_<thing>_<unit>`, and counters end in `_total`.
     public String prometheusName() {
         return prometheusName;
     }

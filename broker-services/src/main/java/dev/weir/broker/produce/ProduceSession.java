@@ -72,9 +72,10 @@ public final class ProduceSession implements AutoCloseable {
         return router.topic(key, caller, Operation.WRITE);
     }
 
-    /// Checks that this node leads the partition if the batch cannot be forwarded.
+    /// Checks that this node has a replica of the partition if the batch cannot be forwarded. A
+    /// follower passes this check, and rejects the batch when it is appended.
     ///
-    /// @throws ApiException `NOT_LEADER` or `NO_LEADER` if it does not
+    /// @throws ApiException `NOT_LEADER`, `FENCED_LEADER_EPOCH` or `NO_LEADER` if it has none
     public void requireLeader(TopicImage topic, int partition, Options options) {
         if (forwarder(options) == null) {
             var _ = router.replica(topic, partition, options.leaderEpoch);

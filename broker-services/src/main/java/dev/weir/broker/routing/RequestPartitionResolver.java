@@ -91,7 +91,8 @@ public final class RequestPartitionResolver {
 
     /// Returns this node's replica of an existing partition.
     ///
-    /// @param requestEpoch the leader epoch in the request, used only in error messages
+    /// @param requestEpoch the leader epoch in the request, used only to build the error: a stale
+    ///   epoch turns `NOT_LEADER` into `FENCED_LEADER_EPOCH`
     /// @throws ApiException `NOT_LEADER` or `NO_LEADER` if this node has no replica
     public Partition replica(TopicImage topic, int partition, OptionalInt requestEpoch) {
         var replica = partitions.find(new TopicIdPartition(topic.topicId(), partition));

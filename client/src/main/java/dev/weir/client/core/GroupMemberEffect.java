@@ -42,7 +42,7 @@ public sealed interface GroupMemberEffect<C> {
     /// Completes a commit whose offsets were all stored.
     record CommitSucceeded<C>(C commit) implements GroupMemberEffect<C> {}
 
-    /// Fails a commit.
+    /// Fails a commit. Some of its offsets may still have been stored.
     ///
     /// @param cause the error, or `null` if the commit timed out and may have been stored
     record CommitFailed<C>(C commit, @Nullable RuntimeException cause)

@@ -20,7 +20,7 @@ public sealed interface ProducerEffect<C> {
     /// [ProducerCore#onStreamEnded].
     record OpenStream<C>(String node, long streamId) implements ProducerEffect<C> {}
 
-    /// Cancels a stream.
+    /// Cancels a stream. The caller need not report any further events of that stream.
     record CloseStream<C>(long streamId) implements ProducerEffect<C> {}
 
     /// Checks whether a node with an overdue response is reachable. If it is not, its stream ends

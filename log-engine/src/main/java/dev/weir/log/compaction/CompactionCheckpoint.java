@@ -24,7 +24,8 @@ import java.util.concurrent.locks.ReentrantLock;
 /// 3. The log's writer renames the files and calls [#markSwapApplied].
 /// 4. [#resolveSwap] makes the renames durable and removes the swap from the checkpoint.
 ///
-/// A truncation of the log rolls a pending swap back before step 3, and completes it afterwards.
+/// A truncation of the log ends a pending swap: it is rolled back if step 3 has not begun, and
+/// completed if step 3 is done.
 ///
 /// Thread-safe. [#isPlanned], [#markSwapStarted] and [#markSwapApplied] are called by the log's
 /// writer and never block.

@@ -464,8 +464,8 @@ public final class SegmentReader {
                                     : segment.endOffset();
                 }
                 if (baseOffset >= offset || nextOffset > offset) {
-                    // If no batch remains, use the base offset. Otherwise the log would end in a
-                    // gap that compaction left.
+                    // If no batch remains, use the segment's base offset, so that the empty segment
+                    // does not end in a gap that compaction left.
                     var endOffset =
                             position == 0 ? segment.baseOffset() : Math.min(offset, baseOffset);
                     return new SegmentIndex.Entry(endOffset, position, maxTimestampMs, chain);

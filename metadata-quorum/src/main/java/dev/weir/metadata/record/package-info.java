@@ -3,8 +3,8 @@
 ///
 /// Each log entry is a [MetadataBatch] of [MetadataRecord]s. All types are immutable, and their
 /// constructors throw `IllegalArgumentException` for invalid values. The package does not depend on
-/// the image, the controller or Ratis. The codecs, which alone use the generated Protocol Buffers
-/// classes, are in `dev.weir.metadata.codec`.
+/// the image, the controller or Ratis. It does not use the generated Protocol Buffers classes
+/// either; the codecs are in `dev.weir.metadata.codec`.
 @NullMarked
 package dev.weir.metadata.record;
 

@@ -352,8 +352,8 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
         }
     }
 
-    /// Runs retention and compaction. Only the leader advances the log start offset; a follower
-    /// deletes the segments below the leader's.
+    /// Runs retention and compaction. The leader decides how far the log start offset advances; a
+    /// follower adopts the leader's offset and deletes the segments below it.
     private void clean() {
         if (closed || truncation.isInProgress()) {
             return;

@@ -119,7 +119,7 @@ final class GroupMemberStream implements StreamObserver<JoinRequest>, Coordinato
         var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
         for (var requested : commit.getOffsetsList()) {
             // The coordinator checks that the member owns the partition. Offsets for unknown topic
-            // names are dropped.
+            // names are dropped, because nobody needs the offsets of a deleted topic.
             var offset = GroupMembershipMessages.offset(requested, System.currentTimeMillis());
             GroupApiErrors.requireOffset(offset);
             topicId(requested.getTopic())

@@ -29,8 +29,8 @@ import java.util.UUID;
 /// A process registers once. It first asks the active controller for the node's current
 /// registration and names it as the one to replace, so that a delayed registration cannot replace a
 /// newer one (KIP-903). It ignores images older than its registration, and opens its heartbeat
-/// stream only after its replicas have applied a newer one. The controller alone decides on
-/// fencing; the broker can only keep sending heartbeats.
+/// stream only after its replicas have applied an image that includes the registration. The
+/// controller alone decides on fencing; the broker can only keep sending heartbeats.
 ///
 /// Not thread-safe: driven by one manager or by the simulator.
 public final class BrokerLifecycle {

@@ -30,7 +30,7 @@ import java.util.SortedMap;
 /// records, together with any resulting partition changes in the same batch.
 ///
 /// - When `min.insync.replicas` changes, the ELR is cleared for each partition whose ISR meets the
-///   new minimum, because the ELR applies only below the minimum.
+///   new minimum (capped at the replica count), because the ELR applies only below the minimum.
 /// - When `durability` changes to `fsync`, members count as before until a leader has confirmed
 ///   that they have flushed up to its log end. A change to `replicated` applies immediately.
 ///
