@@ -8,6 +8,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.FutureTask;
@@ -101,12 +104,22 @@ class BoundedRegexTest {
                 "(){680}",
                 "(|){400}"
             })
-    void largestAcceptedPatternsRunOnHalfTheDefaultStack(String expression) throws Exception {
+    void largestAcceptedPatternsRunOnHalfTheStackOfANode(String expression) throws Exception {
         var task = new FutureTask<>(() -> compiled(expression).isFoundIn("aaab"));
 
-        Thread.ofPlatform().stackSize(512 << 10).start(task);
+        Thread.ofPlatform().stackSize(nodeStackBytes() / 2).start(task);
 
         assertThat(task.get()).isTrue();
+    }
+
+    /// Returns the thread stack size that the launcher gives to a node.
+    private static long nodeStackBytes() throws IOException {
+        var options = Path.of("../broker-node/src/main/resources/dev/weir/cli/server.jvm");
+        return Files.readAllLines(options).stream()
+                .filter(line -> line.matches("-Xss\\d+m"))
+                .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) << 20)
+                .findFirst()
+                .orElseThrow();
     }
 
     @Test
