@@ -15,8 +15,8 @@ import java.util.concurrent.Callable;
         name = "bench",
         mixinStandardHelpOptions = true,
         description = {
-            "Benchmarks a running cluster ('failover' starts its own). The last line on standard"
-                    + " output is JSON:",
+            "Benchmarks a running cluster ('failover' starts its own).",
+            "The last line on standard output is JSON:",
             "  {\"records\":N,\"recordsPerSecond\":..,\"megabytesPerSecond\":..,"
                     + "\"latencyMs\":LATENCY,",
             "   \"clientCpuSecondsPerGb\":..,\"totalCpuSecondsPerGb\":..}",

@@ -157,7 +157,7 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
                                                 usages.stream().map(Describe::usage).toList()));
                 return;
             }
-            print(this, description, "has");
+            print(this, description, "exists");
             table(description, out());
             out().println("PARTITION  NODE           BYTES     BYTES/S  LAST WRITE");
             for (var usage : usages) {

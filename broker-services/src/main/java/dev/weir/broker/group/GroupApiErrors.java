@@ -119,9 +119,7 @@ public final class GroupApiErrors {
             case GROUP_NOT_EMPTY ->
                     ApiError.of(
                             ErrorReason.GROUP_NOT_EMPTY,
-                            name
-                                    + " has members that own some of these partitions; stop them"
-                                    + " first");
+                            name + " has members that are using its offsets; stop them first");
             case WRONG_GROUP_TYPE ->
                     ApiError.of(
                             ErrorReason.GROUP_NOT_EMPTY,
