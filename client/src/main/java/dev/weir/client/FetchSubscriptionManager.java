@@ -329,6 +329,7 @@ final class FetchSubscriptionManager {
         }
         topics.put(name, Optional.empty());
         var topic = Optional.of(lookups.query(channel -> describeTopic(channel, name)));
+        nodes.onBrokersDiscovered(topic.get().getBrokerAddressesList());
         topics.put(name, topic);
         onPartitionCount(ProtoConverter.partitionCount(topic.get()));
         return topic;

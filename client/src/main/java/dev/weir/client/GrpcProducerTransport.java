@@ -236,6 +236,7 @@ final class GrpcProducerTransport implements SenderLoop.Transport {
     /// Posts the address to use for each partition of a described topic to the producer core.
     /// Partitions whose leader epoch is lower than the highest known epoch are left out.
     void postLeaders(SenderLoop loop, DescribeTopicResponse response) {
+        nodes.onBrokersDiscovered(response.getBrokerAddressesList());
         var topic = response.getTopic();
         var leaders = new LinkedHashMap<TopicPartition, String>();
         boolean allLeadersKnown = true;

@@ -179,6 +179,14 @@ final class NodeConnections implements AutoCloseable {
                 .orElse(leaderAddress);
     }
 
+    /// Remembers brokers as fallbacks, so that the client survives the loss of a node that is both
+    /// its only bootstrap server and the only leader that it uses.
+    void onBrokersDiscovered(List<String> addresses) {
+        if (isDirect()) {
+            addresses.forEach(this::addAddress);
+        }
+    }
+
     /// Marks a node as unreachable after a failed or broken connection. Other nodes are used until
     /// it reconnects.
     void markUnreachable(String address) {

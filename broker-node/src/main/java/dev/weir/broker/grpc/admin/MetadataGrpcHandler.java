@@ -150,6 +150,9 @@ public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServi
                                                                     request.getTopic(),
                                                                     caller))
                                                     .setMetadataOffset(image.offset())
+                                                    .addAllBrokerAddresses(
+                                                            MetadataImageMessages.brokerAddresses(
+                                                                    image))
                                                     .build());
                 });
     }

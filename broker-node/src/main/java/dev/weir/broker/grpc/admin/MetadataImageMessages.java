@@ -27,6 +27,8 @@ import java.util.UUID;
 /// to protobuf messages.
 public final class MetadataImageMessages {
 
+    private static final int MAX_BROKER_ADDRESSES = 16;
+
     private MetadataImageMessages() {}
 
     static MetadataImage image(ClusterImage image, UUID clusterId) {
@@ -157,6 +159,15 @@ public final class MetadataImageMessages {
 
     private static List<ByteString> ids(List<UUID> ids) {
         return ids.stream().map(TopicRefs::bytes).toList();
+    }
+
+    /// Returns the client addresses of at most [#MAX_BROKER_ADDRESSES] unfenced brokers.
+    static List<String> brokerAddresses(ClusterImage image) {
+        return image.brokers().all().stream()
+                .filter(broker -> !broker.isFenced())
+                .limit(MAX_BROKER_ADDRESSES)
+                .map(MetadataImageMessages::address)
+                .toList();
     }
 
     private static String address(BrokerState broker) {

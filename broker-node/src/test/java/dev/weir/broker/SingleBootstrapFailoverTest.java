@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.weir.client.ProducerConfig;
+import dev.weir.client.ProducerRecord;
+import dev.weir.client.ReaderConfig;
+import dev.weir.client.StartPosition;
+import dev.weir.client.TopicPartition;
+import dev.weir.client.WeirClient;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+
+/// Tests clients whose only bootstrap node is also the leader of the only partition that they use.
+class SingleBootstrapFailoverTest {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final ProducerRecord RECORD =
+            ProducerRecord.of("orders", null, "value".getBytes(UTF_8));
+
+    @Test
+    void producerAndReaderContinueAfterThatNodeStops(@TempDir Path directory) {
+        try (var cluster = ThreeNodeCluster.start(directory, Map.of())) {
+            cluster.createTopic("orders", 1);
+            cluster.awaitMetadataSync();
+            int leader;
+            try (var client = connect(cluster, 1)) {
+                leader =
+                        client.admin()
+                                .describeTopic("orders")
+                                .partitions()
+                                .getFirst()
+                                .leader()
+                                .orElseThrow();
+            }
+
+            // Separate clients, so that neither learns addresses from the other.
+            try (var producing = connect(cluster, leader);
+                    var reading = connect(cluster, leader);
+                    var producer = producing.producer(ProducerConfig.DEFAULT);
+                    var reader = reading.reader(ReaderConfig.DEFAULT)) {
+                reader.assign(new TopicPartition("orders", 0), StartPosition.EARLIEST);
+                assertThat(producer.send(RECORD)).succeedsWithin(TIMEOUT);
+                assertThat(reader.poll(TIMEOUT)).hasSize(1);
+
+                cluster.stop(leader);
+
+                assertThat(producer.send(RECORD)).succeedsWithin(TIMEOUT);
+                assertThat(reader.poll(TIMEOUT)).hasSize(1);
+            }
+        }
+    }
+
+    private static WeirClient connect(ThreeNodeCluster cluster, int nodeId) {
+        return WeirClient.connect("127.0.0.1:" + cluster.node(nodeId).port());
+    }
+}
