@@ -27,7 +27,7 @@ class SingleBootstrapFailoverTest {
             ProducerRecord.of("orders", null, "value".getBytes(UTF_8));
 
     @Test
-    void producerAndReaderContinueAfterThatNodeStops(@TempDir Path directory) {
+    void clientsContinueAfterThatNodeStops(@TempDir Path directory) {
         try (var cluster = ThreeNodeCluster.start(directory, Map.of())) {
             cluster.createTopic("orders", 1);
             cluster.awaitMetadataSync();
@@ -42,17 +42,20 @@ class SingleBootstrapFailoverTest {
                                 .orElseThrow();
             }
 
-            // Separate clients, so that neither learns addresses from the other.
+            // Separate clients, so that none learns addresses from another.
             try (var producing = connect(cluster, leader);
                     var reading = connect(cluster, leader);
+                    var describing = connect(cluster, leader);
                     var producer = producing.producer(ProducerConfig.DEFAULT);
                     var reader = reading.reader(ReaderConfig.DEFAULT)) {
                 reader.assign(new TopicPartition("orders", 0), StartPosition.EARLIEST);
                 assertThat(producer.send(RECORD)).succeedsWithin(TIMEOUT);
                 assertThat(reader.poll(TIMEOUT)).hasSize(1);
+                describing.admin().describeTopic("orders");
 
                 cluster.stop(leader);
 
+                assertThat(describing.admin().describeTopic("orders").partitions()).hasSize(1);
                 assertThat(producer.send(RECORD)).succeedsWithin(TIMEOUT);
                 assertThat(reader.poll(TIMEOUT)).hasSize(1);
             }

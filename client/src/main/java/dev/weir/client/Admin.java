@@ -80,10 +80,12 @@ import java.util.stream.Collectors;
 ///   have been applied.
 public final class Admin {
 
+    private final NodeConnections nodes;
     private final RetryingRpcClient rpc;
     private final PartitionOffsetsFetcher offsets;
 
     Admin(ConnectionConfig config, NodeConnections nodes) {
+        this.nodes = nodes;
         this.rpc = new RetryingRpcClient(nodes, config.requestTimeout());
         this.offsets = new PartitionOffsetsFetcher(nodes);
     }
@@ -185,6 +187,7 @@ public final class Admin {
         var request =
                 DescribeTopicRequest.newBuilder().setTopic(ProtoConverter.topicRef(name)).build();
         var response = query(stub -> stub.describeTopic(request));
+        nodes.onBrokersDiscovered(response.getBrokerAddressesList());
         return ProtoConverter.topic(
                 offsets.withOffsets(response.getTopic()), response.getMetadataOffset());
     }
