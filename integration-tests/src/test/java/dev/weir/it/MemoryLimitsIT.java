@@ -69,6 +69,7 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
@@ -410,10 +411,22 @@ class MemoryLimitsIT {
                     "the leader has the metadata of " + name,
                     () -> !ProcessCluster.partitions(leader, name).isEmpty());
         }
+        // An earlier test may have overloaded the node's garbage collector. The controller then
+        // keeps leaderships away from the node until it has recovered, for at least 30 s.
+        AwaitCondition.until(
+                "node " + LEADER + " leads a partition of " + name,
+                Duration.ofMinutes(3),
+                () -> {
+                    client.admin().electLeaders(name, List.of(), false);
+                    return partitionOfLeader(name).isPresent();
+                });
+        return partitionOfLeader(name).orElseThrow();
+    }
+
+    private OptionalInt partitionOfLeader(String topic) {
         return IntStream.range(0, 3)
-                .filter(partition -> cluster.leader(client, name, partition) == LEADER)
-                .findFirst()
-                .orElseThrow();
+                .filter(partition -> cluster.leader(client, topic, partition) == LEADER)
+                .findFirst();
     }
 
     private long readBacklogOverKafka(int node) throws IOException {
