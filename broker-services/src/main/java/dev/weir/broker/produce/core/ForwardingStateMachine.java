@@ -44,7 +44,7 @@ public final class ForwardingStateMachine<P, T> {
     private boolean isStopping;
     private boolean isClosed;
 
-    /// What a leader's rejection means for a batch.
+    /// The effect of a leader's rejection on a forwarded batch.
     public enum RejectionKind {
         /// Nothing was stored, because the node is not currently the leader.
         NOT_LEADER,
