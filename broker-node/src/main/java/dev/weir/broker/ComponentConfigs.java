@@ -157,7 +157,7 @@ final class ComponentConfigs {
                 endpoint(config.internalAdvertisedAddress()),
                 Optional.ofNullable(config.find(BrokerConfigKey.BROKER_RACK)),
                 start.directories(),
-                FeatureLevelSet.WEIR_VERSION_LEVEL,
+                FeatureLevelSet.MIN_WEIR_VERSION_LEVEL,
                 FeatureLevelSet.MAX_WEIR_VERSION_LEVEL,
                 start.isSameBoot(),
                 start.unverified(),

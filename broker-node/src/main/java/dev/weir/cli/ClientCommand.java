@@ -212,9 +212,7 @@ abstract class ClientCommand implements Callable<Integer> {
                     case "VOTER_NOT_READY" ->
                             ": start its node, and pass the voter entry that the node logs while"
                                     + " waiting to join";
-                    case "BROKER_IN_USE" ->
-                            ": stop the node permanently; replicas cannot be reassigned yet, so"
-                                + " delete its topics, or keep the node id and replace the machine";
+
                     case "NO_LEADER", "NOT_ENOUGH_REPLICAS" ->
                             ": 'weir explain partition' shows which replicas are unavailable, and"
                                     + " why";

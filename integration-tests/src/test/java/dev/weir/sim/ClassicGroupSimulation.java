@@ -9,7 +9,6 @@ import dev.weir.broker.group.core.GroupCoordinatorShard;
 import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.group.core.GroupStateRecord;
-import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.MetadataRecord;
@@ -23,7 +22,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -82,17 +80,7 @@ final class ClassicGroupSimulation {
     }
 
     private static PartitionState onNode(int node) {
-        return new PartitionState(
-                List.of(node),
-                List.of(new UUID(0, node)),
-                List.of(node),
-                List.of(),
-                List.of(),
-                OptionalInt.of(node),
-                0,
-                0,
-                false,
-                DeletionBoundary.NONE);
+        return PartitionState.builder(List.of(node), List.of(new UUID(0, node))).build();
     }
 
     static TopicIdPartition partition(int number) {

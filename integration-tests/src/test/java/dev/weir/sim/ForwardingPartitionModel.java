@@ -2,7 +2,6 @@
 package dev.weir.sim;
 
 import dev.weir.broker.routing.core.Leadership;
-import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.record.RecordBatch;
@@ -137,17 +136,12 @@ final class ForwardingPartitionModel {
     /// Returns the partition's state according to the gateway's image.
     PartitionState image() {
         var nodes = List.of(1, 2, 3);
-        return new PartitionState(
-                nodes,
-                List.of(new UUID(9, 1), new UUID(9, 2), new UUID(9, 3)),
-                nodes,
-                List.of(),
-                List.of(),
-                image.node == NO_LEADER ? OptionalInt.empty() : OptionalInt.of(image.node),
-                image.epoch,
-                image.epoch,
-                false,
-                DeletionBoundary.NONE);
+        return PartitionState.builder(
+                        nodes, List.of(new UUID(9, 1), new UUID(9, 2), new UUID(9, 3)))
+                .leader(image.node == NO_LEADER ? OptionalInt.empty() : OptionalInt.of(image.node))
+                .leaderEpoch(image.epoch)
+                .partitionEpoch(image.epoch)
+                .build();
     }
 
     /// Returns whether a node's replica considers itself the leader in `epoch`.

@@ -11,6 +11,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ReplicaFault;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.replica.ReplicaControllerChannel;
 import dev.weir.replica.core.AlterIsrOutcome;
 import dev.weir.replica.core.ReplicaEffect;
@@ -92,7 +93,7 @@ final class SimBroker {
                 Optional.empty(),
                 List.of(storage.directoryId()),
                 1,
-                1,
+                FeatureLevelSet.MAX_WEIR_VERSION_LEVEL,
                 storage.isSameBoot(),
                 storage.isUnproven() ? List.of(storage.directoryId()) : List.of(),
                 storage.recentIncarnations(),

@@ -8,6 +8,7 @@ import dev.weir.broker.lifecycle.core.LifecycleSettings;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand.RegisterBroker;
+import dev.weir.metadata.record.FeatureLevelSet;
 
 import java.util.List;
 import java.util.Optional;
@@ -98,7 +99,7 @@ final class SimDuplicateBroker implements SimulationEngine.Process {
                 Optional.empty(),
                 List.of(directoryId),
                 1,
-                1,
+                FeatureLevelSet.MAX_WEIR_VERSION_LEVEL,
                 kind.hasSameDisk(),
                 List.of(),
                 kind.hasSameDisk() ? List.of(incarnation, copiedIncarnation) : List.of(incarnation),

@@ -2,7 +2,6 @@
 package dev.weir.sim;
 
 import dev.weir.broker.group.OffsetsTopic;
-import dev.weir.common.DeletionBoundary;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
@@ -102,17 +101,11 @@ final class SimGroupMetadata {
             nodes.add(node);
             directories.add(new UUID(2, node));
         }
-        return new PartitionState(
-                nodes,
-                directories,
-                nodes,
-                List.of(),
-                List.of(),
-                OptionalInt.of(leader),
-                leaderEpoch,
-                partitionEpoch,
-                false,
-                DeletionBoundary.NONE);
+        return PartitionState.builder(nodes, directories)
+                .leader(OptionalInt.of(leader))
+                .leaderEpoch(leaderEpoch)
+                .partitionEpoch(partitionEpoch)
+                .build();
     }
 
     private void change(List<MetadataRecord> records) {

@@ -28,6 +28,11 @@ public final class KafkaErrors {
             case UNKNOWN_TOPIC_OR_PARTITION -> Errors.UNKNOWN_TOPIC_OR_PARTITION;
             case UNKNOWN_TOPIC_ID -> Errors.UNKNOWN_TOPIC_ID;
             case UNKNOWN_BROKER -> Errors.BROKER_ID_NOT_REGISTERED;
+            case INVALID_REPLICA_ASSIGNMENT, INSUFFICIENT_DISK_SPACE ->
+                    Errors.INVALID_REPLICA_ASSIGNMENT;
+            case NO_REASSIGNMENT_IN_PROGRESS -> Errors.NO_REASSIGNMENT_IN_PROGRESS;
+            case FEATURE_LEVEL_TOO_LOW -> Errors.UNSUPPORTED_VERSION;
+            case UPGRADE_INCOMPLETE -> Errors.INVALID_UPDATE_VERSION;
             case BROKER_IN_USE,
                     SALVAGE_REQUIRED,
                     SALVAGE_FAILED,

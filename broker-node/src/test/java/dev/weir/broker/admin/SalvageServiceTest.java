@@ -11,7 +11,6 @@ import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.RequestedPartition;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.broker.security.TestCallers;
-import dev.weir.common.DeletionBoundary;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.salvage.IntactOffsetsSummary;
 import dev.weir.log.salvage.OffsetRange;
@@ -89,18 +88,7 @@ class SalvageServiceTest {
                         directories.subList(0, 1),
                         1,
                         1);
-        var state =
-                new PartitionState(
-                        List.of(1, 2),
-                        directories,
-                        List.of(1, 2),
-                        List.of(),
-                        List.of(),
-                        leader,
-                        0,
-                        0,
-                        false,
-                        DeletionBoundary.NONE);
+        var state = PartitionState.builder(List.of(1, 2), directories).leader(leader).build();
         return ClusterImage.EMPTY.with(
                 List.of(
                         new BrokerRegistered(registration),

@@ -37,7 +37,6 @@ import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.Principal;
-import dev.weir.common.DeletionBoundary;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionCreated;
@@ -61,7 +60,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -211,17 +209,9 @@ class ForwardedJoinTest {
 
     private static ClusterImage image() {
         var state =
-                new PartitionState(
-                        List.of(1, 2),
-                        List.of(new UUID(9, 1), new UUID(9, 2)),
-                        List.of(1, 2),
-                        List.of(),
-                        List.of(),
-                        OptionalInt.of(1),
-                        4,
-                        0,
-                        false,
-                        DeletionBoundary.NONE);
+                PartitionState.builder(List.of(1, 2), List.of(new UUID(9, 1), new UUID(9, 2)))
+                        .leaderEpoch(4)
+                        .build();
         return ClusterImage.EMPTY.with(
                 List.of(
                         new TopicCreated(new UUID(1, 1), "t"),

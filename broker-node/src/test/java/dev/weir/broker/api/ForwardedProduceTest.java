@@ -22,7 +22,6 @@ import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.TestCallers;
-import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.ClusterImage;
@@ -137,17 +136,8 @@ class ForwardedProduceTest {
     /// Returns the topic as the request resolved it, with another node as the leader.
     private TopicImage topic() {
         var state =
-                new PartitionState(
-                        List.of(1, 2),
-                        List.of(new UUID(9, 1), new UUID(9, 2)),
-                        List.of(1, 2),
-                        List.of(),
-                        List.of(),
-                        OptionalInt.of(1),
-                        0,
-                        0,
-                        false,
-                        DeletionBoundary.NONE);
+                PartitionState.builder(List.of(1, 2), List.of(new UUID(9, 1), new UUID(9, 2)))
+                        .build();
         return ClusterImage.EMPTY
                 .with(
                         List.of(

@@ -17,7 +17,6 @@ import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.TestCallers;
-import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.ClusterImage;
@@ -197,17 +196,13 @@ class LocalAndForwardedOrderingTest {
 
     private ClusterImage imageLedBy(int leader, int epoch) {
         var state =
-                new PartitionState(
-                        List.of(SELF, OTHER),
-                        List.of(new UUID(9, SELF), new UUID(9, OTHER)),
-                        List.of(SELF, OTHER),
-                        List.of(),
-                        List.of(),
-                        OptionalInt.of(leader),
-                        epoch,
-                        epoch,
-                        false,
-                        DeletionBoundary.NONE);
+                PartitionState.builder(
+                                List.of(SELF, OTHER),
+                                List.of(new UUID(9, SELF), new UUID(9, OTHER)))
+                        .leader(OptionalInt.of(leader))
+                        .leaderEpoch(epoch)
+                        .partitionEpoch(epoch)
+                        .build();
         return ClusterImage.EMPTY.with(
                 List.of(
                         new TopicCreated(partition.topicId(), "t"),

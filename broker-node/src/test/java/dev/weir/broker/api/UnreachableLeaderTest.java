@@ -33,7 +33,6 @@ import dev.weir.broker.routing.ForwardingResources;
 import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
-import dev.weir.common.DeletionBoundary;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionCreated;
@@ -49,7 +48,6 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
@@ -172,18 +170,7 @@ class UnreachableLeaderTest {
 
     private static ClusterImage image() {
         var topic = new UUID(1, 1);
-        var state =
-                new PartitionState(
-                        List.of(LEADER),
-                        List.of(new UUID(9, LEADER)),
-                        List.of(LEADER),
-                        List.of(),
-                        List.of(),
-                        OptionalInt.of(LEADER),
-                        0,
-                        0,
-                        false,
-                        DeletionBoundary.NONE);
+        var state = PartitionState.builder(List.of(LEADER), List.of(new UUID(9, LEADER))).build();
         var groups = new UUID(1, 2);
         return ClusterImage.EMPTY.with(
                 List.of(

@@ -12,6 +12,7 @@ import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.GcPressure;
+import dev.weir.metadata.record.FeatureLevelSet;
 
 import org.junit.jupiter.api.Test;
 
@@ -63,7 +64,7 @@ class BrokerLifecycleManagerTest {
                 Optional.empty(),
                 List.of(new UUID(2, 1)),
                 1,
-                1,
+                FeatureLevelSet.MAX_WEIR_VERSION_LEVEL,
                 true,
                 List.of());
     }

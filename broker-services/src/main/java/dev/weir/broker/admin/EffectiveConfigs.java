@@ -36,7 +36,9 @@ public record EffectiveConfigs(BrokerConfig config) {
     /// but ignored.
     public List<EffectiveConfigValue> ofTopic(ClusterImage image, TopicImage topic) {
         int replicationFactor =
-                topic.partitions().isEmpty() ? 1 : topic.partitions().getFirst().replicas().size();
+                topic.partitions().isEmpty()
+                        ? 1
+                        : topic.partitions().getFirst().replicationFactor();
         var resolver = resolver(image);
         return ofTopic(resolver, topic.topicId(), replicationFactor);
     }

@@ -45,7 +45,8 @@ public final class ControllerErrors {
         };
     }
 
-    private static ApiError of(CommandRejection rejection) {
+    /// Returns the error for a rejection.
+    public static ApiError of(CommandRejection rejection) {
         return switch (rejection.code()) {
             case INVALID_TOPIC_NAME -> of(ErrorReason.INVALID_TOPIC_NAME, rejection, "name");
             case INVALID_PARTITIONS ->
@@ -63,6 +64,10 @@ public final class ControllerErrors {
             case BUSY -> of(ErrorReason.NODE_OVERLOADED, rejection);
             case STALE_REGISTRATION, STALE_INCARNATION -> of(ErrorReason.NODE_NOT_READY, rejection);
             case UNSUPPORTED_VERSION -> of(ErrorReason.UNSUPPORTED, rejection);
+            case INVALID_REPLICA_ASSIGNMENT ->
+                    of(ErrorReason.INVALID_REPLICA_ASSIGNMENT, rejection);
+            case FEATURE_LEVEL_TOO_LOW -> of(ErrorReason.FEATURE_LEVEL_TOO_LOW, rejection);
+            case UPGRADE_INCOMPLETE -> of(ErrorReason.UPGRADE_INCOMPLETE, rejection);
             case BROKER_IN_USE -> of(ErrorReason.BROKER_IN_USE, rejection);
             case SALVAGE_REQUIRED -> of(ErrorReason.SALVAGE_REQUIRED, rejection);
             case UNKNOWN_VOTER -> of(ErrorReason.UNKNOWN_VOTER, rejection);
@@ -74,6 +79,7 @@ public final class ControllerErrors {
                     INELIGIBLE_REPLICA,
                     WRONG_DIRECTORY,
                     DUPLICATE_NODE_ID,
+                    NODE_DECOMMISSIONED,
                     DUPLICATE_ADDRESS ->
                     of(ErrorReason.INVALID_REQUEST, rejection);
         };

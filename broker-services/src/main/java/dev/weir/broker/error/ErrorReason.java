@@ -103,8 +103,32 @@ public enum ErrorReason {
     BROKER_IN_USE(
             Retry.NO,
             "The broker cannot be removed because it is live or still hosts replicas.",
-            "Shut the broker down permanently. Replica reassignment is not supported yet, so either"
-                    + " delete its topics, or replace the machine and keep the node ID."),
+            "Run `weir cluster decommission ID`, which reassigns the replicas first."),
+    INVALID_REPLICA_ASSIGNMENT(
+            Retry.NO,
+            "A list of replicas is empty, repeats a node, or contains a node that is unknown or"
+                + " cannot receive replicas. Also returned if a reassignment cannot be cancelled"
+                + " because no original replica is in sync.",
+            "Choose distinct nodes from `weir cluster describe`."),
+    NO_REASSIGNMENT_IN_PROGRESS(
+            Retry.NO,
+            "The partition has no reassignment to cancel. It may have completed.",
+            "List the reassignments with `weir cluster reassignments`."),
+    INSUFFICIENT_DISK_SPACE(
+            Retry.NO,
+            "A target node does not have enough free disk space for the replicas that it would"
+                    + " receive.",
+            "Free or add disk space, or choose other nodes."),
+    FEATURE_LEVEL_TOO_LOW(
+            Retry.NO,
+            "The request needs a higher feature level than the cluster has.",
+            "Upgrade all nodes, and then run `weir cluster upgrade --finalize`."),
+    UPGRADE_INCOMPLETE(
+            Retry.NO,
+            "The feature level cannot be raised, because a registered node last ran a version that"
+                    + " does not support it.",
+            "Start that node with the new version, or remove it. `weir cluster upgrade` lists the"
+                    + " versions."),
     TOPIC_EXISTS(
             Retry.NO,
             "A topic with this name already exists.",

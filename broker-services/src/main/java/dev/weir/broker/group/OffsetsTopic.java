@@ -3,6 +3,7 @@ package dev.weir.broker.group;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.metadata.config.TopicReplicationConfig;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
@@ -28,8 +29,6 @@ public final class OffsetsTopic {
     /// partitions cost nothing.
     public static final int PARTITIONS = 24;
 
-    private static final int TARGET_REPLICATION_FACTOR = 3;
-
     /// Small, because a new coordinator replays the partition, and the uncompacted part is mostly
     /// the active segment.
     private static final int SEGMENT_BYTES = 16 * 1024 * 1024;
@@ -52,11 +51,14 @@ public final class OffsetsTopic {
         var partitions = partitions(image);
         return partitions.isEmpty()
                 ? initialReplicationFactor(image)
-                : partitions.getFirst().replicas().size();
+                : partitions.getFirst().replicationFactor();
     }
 
     private static int initialReplicationFactor(ClusterImage image) {
-        return Math.clamp(image.brokers().all().size(), 1, TARGET_REPLICATION_FACTOR);
+        return Math.clamp(
+                image.brokers().assignable().size(),
+                1,
+                TopicReplicationConfig.INTERNAL_REPLICATION_FACTOR);
     }
 
     /// Returns the partition that stores `group`, chosen by the Murmur2 hash of the group id.

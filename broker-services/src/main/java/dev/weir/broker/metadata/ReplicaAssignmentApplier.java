@@ -159,7 +159,7 @@ public final class ReplicaAssignmentApplier {
                                 nodeId,
                                 fileConfigs,
                                 topic.topicId(),
-                                state.replicas().size());
+                                state.replicationFactor());
                 changes.add(
                         new ReplicaAssignmentChange.Assigned(
                                 new TopicIdPartition(topic.topicId(), partition),

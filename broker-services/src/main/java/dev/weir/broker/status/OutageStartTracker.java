@@ -75,8 +75,7 @@ public final class OutageStartTracker implements ImageListener {
     }
 
     private void updatePartition(TopicIdPartition id, PartitionState state, long nowMs) {
-        boolean isHealthy =
-                state.leader().isPresent() && state.isr().size() == state.replicas().size();
+        boolean isHealthy = state.leader().isPresent() && !state.isUnderReplicated();
         if (isHealthy) {
             unhealthySinceMs.remove(id);
         } else {

@@ -155,10 +155,7 @@ public final class TopicSearch {
         for (int i = 0; i < topic.partitions().size(); i++) {
             var state = topic.partitions().get(i);
             leaderless += state.leader().isEmpty() ? 1 : 0;
-            notInSync +=
-                    state.leader().isEmpty() || state.isr().size() < state.replicas().size()
-                            ? 1
-                            : 0;
+            notInSync += state.leader().isEmpty() || state.isUnderReplicated() ? 1 : 0;
             var led = clusterStatus.partitions().get(new TopicIdPartition(topic.topicId(), i));
             if (led != null) {
                 sizeBytes = Math.max(0, sizeBytes) + led.sizeBytes();
@@ -169,7 +166,9 @@ public final class TopicSearch {
         return new Row(
                 topic.name(),
                 topic.partitions().size(),
-                topic.partitions().isEmpty() ? 0 : topic.partitions().getFirst().replicas().size(),
+                topic.partitions().isEmpty()
+                        ? 0
+                        : topic.partitions().getFirst().replicationFactor(),
                 leaderless,
                 notInSync,
                 sizeBytes < 0 ? OptionalLong.empty() : OptionalLong.of(sizeBytes),

@@ -3,7 +3,6 @@ package dev.weir.broker.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.common.Endpoint;
@@ -193,17 +192,12 @@ class ReplicaAssignmentApplierTest {
 
     private static List<MetadataRecord> topic(UUID id, Integer... nodes) {
         var state =
-                new PartitionState(
-                        List.of(nodes),
-                        Stream.of(nodes).map(node -> new UUID(9, node)).toList(),
-                        List.of(nodes[0]),
-                        List.of(),
-                        List.of(),
-                        OptionalInt.of(nodes[0]),
-                        0,
-                        0,
-                        false,
-                        DeletionBoundary.NONE);
+                PartitionState.builder(
+                                List.of(nodes),
+                                Stream.of(nodes).map(node -> new UUID(9, node)).toList())
+                        .isr(List.of(nodes[0]))
+                        .leader(OptionalInt.of(nodes[0]))
+                        .build();
         return List.of(new TopicCreated(id, "topic-" + id), new PartitionCreated(id, 0, state));
     }
 

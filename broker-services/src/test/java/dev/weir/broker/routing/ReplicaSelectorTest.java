@@ -3,7 +3,6 @@ package dev.weir.broker.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.image.BrokerState;
@@ -59,17 +58,12 @@ class ReplicaSelectorTest {
                 new PartitionCreated(
                         PARTITION.topicId(),
                         0,
-                        new PartitionState(
-                                replicas,
-                                replicas.stream().map(node -> new UUID(9, node)).toList(),
-                                List.of(1, 2, 3),
-                                List.of(),
-                                List.of(),
-                                OptionalInt.of(LEADER),
-                                0,
-                                0,
-                                false,
-                                DeletionBoundary.NONE)));
+                        PartitionState.builder(
+                                        replicas,
+                                        replicas.stream().map(node -> new UUID(9, node)).toList())
+                                .isr(List.of(1, 2, 3))
+                                .leader(OptionalInt.of(LEADER))
+                                .build()));
         records.addAll(List.of(later));
         return ClusterImage.EMPTY.with(records);
     }

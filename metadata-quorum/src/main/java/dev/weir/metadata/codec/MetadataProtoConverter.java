@@ -139,6 +139,8 @@ public final class MetadataProtoConverter {
                         .setPartition(created.partition())
                         .addAllReplicas(state.replicas())
                         .setDirectories(bytes(state.directories()))
+                        .setAddedReplicaCount(state.addedReplicas().size())
+                        .addAllTargetReplicas(state.targetReplicas())
                         .setLeaderAndIsr(
                                 proto(
                                         PartitionChanged.to(
@@ -204,18 +206,16 @@ public final class MetadataProtoConverter {
         return new PartitionCreated(
                 change.topicId(),
                 change.partition(),
-                new PartitionState(
-                        created.getReplicasList(),
-                        ids(created.getDirectories()),
-                        change.isr(),
-                        change.elr(),
-                        change.recovering(),
-                        change.leader(),
-                        change.leaderEpoch(),
-                        change.partitionEpoch(),
-                        change.fsyncUnproven(),
-                        change.uncleanEpoch(),
-                        record(created.getDeleted())));
+                PartitionState.builder(created.getReplicasList(), ids(created.getDirectories()))
+                        .replicationFactor(
+                                created.getReplicasCount() - created.getAddedReplicaCount())
+                        .targetReplicas(
+                                created.getTargetReplicasList().stream()
+                                        .map(MetadataProtoConverter::node)
+                                        .toList())
+                        .apply(change)
+                        .deleted(record(created.getDeleted()))
+                        .build());
     }
 
     static PartitionChanged record(dev.weir.metadata.v1.PartitionChanged changed) {

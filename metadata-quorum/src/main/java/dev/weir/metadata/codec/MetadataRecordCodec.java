@@ -6,6 +6,7 @@ import static dev.weir.metadata.codec.MetadataProtoConverter.bytes;
 import com.google.protobuf.MessageLite;
 
 import dev.weir.metadata.record.BrokerFenced;
+import dev.weir.metadata.record.BrokerMembershipChanged;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRemoved;
 import dev.weir.metadata.record.BrokerShutdownStarted;
@@ -22,6 +23,7 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.ProducerIdsAllocated;
 import dev.weir.metadata.record.RecordsDeleted;
 import dev.weir.metadata.record.ReplicaDirectoryChanged;
+import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
 import dev.weir.metadata.v1.BrokerRef;
@@ -136,6 +138,19 @@ public final class MetadataRecordCodec {
                     envelope(
                             MetadataRecordType.RECORDS_DELETED,
                             MetadataProtoConverter.proto(deletion));
+            case ReplicasChanged(var topicId, var partition, var state) ->
+                    envelope(
+                            MetadataRecordType.REPLICAS_CHANGED,
+                            MetadataProtoConverter.proto(
+                                    new PartitionCreated(topicId, partition, state)));
+            case BrokerMembershipChanged(var nodeId, var directoryId, var membership) ->
+                    envelope(
+                            MetadataRecordType.BROKER_MEMBERSHIP_CHANGED,
+                            dev.weir.metadata.v1.BrokerMembershipChanged.newBuilder()
+                                    .setNodeId(nodeId)
+                                    .setDirectoryId(bytes(directoryId))
+                                    .setMembership(membership.name())
+                                    .build());
         };
     }
 

@@ -10,6 +10,8 @@ import com.google.protobuf.Parser;
 
 import dev.weir.metadata.MalformedMetadataException;
 import dev.weir.metadata.record.BrokerFenced;
+import dev.weir.metadata.record.BrokerMembership;
+import dev.weir.metadata.record.BrokerMembershipChanged;
 import dev.weir.metadata.record.BrokerRemoved;
 import dev.weir.metadata.record.BrokerShutdownStarted;
 import dev.weir.metadata.record.BrokerUnfenced;
@@ -22,6 +24,7 @@ import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.ProducerIdsAllocated;
 import dev.weir.metadata.record.ReplicaDirectoryChanged;
+import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
 import dev.weir.metadata.v1.BrokerRef;
@@ -91,6 +94,20 @@ final class MetadataRecordDecoder {
                 case RECORDS_DELETED ->
                         MetadataProtoConverter.record(
                                 parse(dev.weir.metadata.v1.RecordsDeleted.parser(), body));
+                case REPLICAS_CHANGED -> {
+                    var decoded =
+                            MetadataProtoConverter.record(
+                                    parse(dev.weir.metadata.v1.PartitionCreated.parser(), body));
+                    yield new ReplicasChanged(
+                            decoded.topicId(), decoded.partition(), decoded.state());
+                }
+                case BROKER_MEMBERSHIP_CHANGED -> {
+                    var proto = parse(dev.weir.metadata.v1.BrokerMembershipChanged.parser(), body);
+                    yield new BrokerMembershipChanged(
+                            proto.getNodeId(),
+                            id(proto.getDirectoryId()),
+                            BrokerMembership.valueOf(proto.getMembership()));
+                }
             };
         } catch (IllegalArgumentException | ArithmeticException e) {
             throw new MalformedMetadataException(type + ": " + e.getMessage(), e);
@@ -127,7 +144,9 @@ final class MetadataRecordDecoder {
                     DIRECTORY_FAILED,
                     DIRECTORY_RESTORED,
                     PRODUCER_IDS_ALLOCATED,
-                    RECORDS_DELETED ->
+                    RECORDS_DELETED,
+                    REPLICAS_CHANGED,
+                    BROKER_MEMBERSHIP_CHANGED ->
                     throw new IllegalStateException(
                             "the body of record type " + type + " is not a broker reference");
         };

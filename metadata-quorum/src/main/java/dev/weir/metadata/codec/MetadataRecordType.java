@@ -25,12 +25,14 @@ public enum MetadataRecordType {
     DIRECTORY_FAILED(15),
     DIRECTORY_RESTORED(16),
     PRODUCER_IDS_ALLOCATED(17),
-    RECORDS_DELETED(18);
+    RECORDS_DELETED(18),
+    REPLICAS_CHANGED(19),
+    BROKER_MEMBERSHIP_CHANGED(20);
 
     /// The version of every record type so far.
     static final int VERSION = 0;
 
-    private static final MetadataRecordType[] BY_ID = new MetadataRecordType[19];
+    private static final MetadataRecordType[] BY_ID = new MetadataRecordType[values().length + 1];
 
     static {
         for (var type : values()) {

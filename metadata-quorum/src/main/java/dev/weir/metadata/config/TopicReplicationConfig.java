@@ -2,7 +2,6 @@
 package dev.weir.metadata.config;
 
 import dev.weir.metadata.common.ConfigScope;
-import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.image.ConfigsImage;
 
@@ -10,6 +9,9 @@ import java.util.UUID;
 
 /// Resolves the replication settings of topics. The result is the same on every node.
 public final class TopicReplicationConfig {
+
+    /// The replication factor to which internal topics grow once the cluster has enough brokers.
+    public static final int INTERNAL_REPLICATION_FACTOR = 3;
 
     private static final int DEFAULT_REPLICATION_FACTOR = 3;
 
@@ -19,8 +21,7 @@ public final class TopicReplicationConfig {
     /// configuration has one: 3, or the number of brokers that can take replicas if that is lower,
     /// and at least 1. Fenced brokers count.
     public static int defaultReplicationFactor(BrokersImage brokers) {
-        long usable = brokers.all().stream().filter(BrokerState::hasUsableDirectory).count();
-        return Math.clamp(usable, 1, DEFAULT_REPLICATION_FACTOR);
+        return Math.clamp(brokers.assignable().size(), 1, DEFAULT_REPLICATION_FACTOR);
     }
 
     /// Returns the minimum ISR size for `acks=all`: the topic's or the cluster's setting, or else a

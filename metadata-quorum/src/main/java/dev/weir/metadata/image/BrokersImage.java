@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.image;
 
+import dev.weir.metadata.record.BrokerMembership;
+import dev.weir.metadata.record.BrokerMembershipChanged;
+
 import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 
 /// The part of a [ClusterImage] that holds the registered brokers. Immutable.
@@ -12,10 +16,16 @@ import java.util.Optional;
 /// @param byId the brokers, sorted by node id
 /// @param lastRegistrationNumber the highest registration number ever assigned, including to
 ///   brokers that were removed
-public record BrokersImage(PSortedMap<Integer, BrokerState> byId, long lastRegistrationNumber) {
+/// @param memberships the memberships other than `ACTIVE`, by node id. Includes decommissioned
+///   nodes that are no longer registered.
+public record BrokersImage(
+        PSortedMap<Integer, BrokerState> byId,
+        long lastRegistrationNumber,
+        PSortedMap<Integer, BrokerMembershipChanged> memberships) {
 
     /// The image without brokers.
-    public static final BrokersImage EMPTY = new BrokersImage(TreePMap.empty(), 0);
+    public static final BrokersImage EMPTY =
+            new BrokersImage(TreePMap.empty(), 0, TreePMap.empty());
 
     /// Returns the broker with this node id, or empty if it is not registered.
     public Optional<BrokerState> broker(int nodeId) {
@@ -25,5 +35,20 @@ public record BrokersImage(PSortedMap<Integer, BrokerState> byId, long lastRegis
     /// Returns all brokers, sorted by node id.
     public Collection<BrokerState> all() {
         return byId.values();
+    }
+
+    /// Returns the membership of a node id, which is `ACTIVE` unless a record has set another.
+    public BrokerMembership membership(int nodeId) {
+        var latest = memberships.get(nodeId);
+        return latest == null ? BrokerMembership.ACTIVE : latest.membership();
+    }
+
+    /// Returns the brokers that can receive new replicas, sorted by node id: those that have a
+    /// working log directory and are not leaving the cluster. Fenced brokers are included.
+    public List<BrokerState> assignable() {
+        return all().stream()
+                .filter(BrokerState::hasUsableDirectory)
+                .filter(broker -> !membership(broker.nodeId()).isLeaving())
+                .toList();
     }
 }

@@ -5,6 +5,7 @@ import dev.weir.metadata.image.ApplyResult.Applied;
 import dev.weir.metadata.image.ApplyResult.SkipReason;
 import dev.weir.metadata.image.ApplyResult.Skipped;
 import dev.weir.metadata.record.ControllerActivated;
+import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataRecord;
 
@@ -84,6 +85,13 @@ public record ClusterImage(
         var replay = new ImageBuilder(this);
         records.forEach(replay::replay);
         return replay.image(offset, activation);
+    }
+
+    /// Returns the cluster's level of `weir.version`, which determines the record types that the
+    /// controller may write.
+    public int featureLevel() {
+        return features.getOrDefault(
+                FeatureLevelSet.WEIR_VERSION, FeatureLevelSet.MIN_WEIR_VERSION_LEVEL);
     }
 
     /// Returns this image with other configuration values, to evaluate a change before it is made.

@@ -4,6 +4,8 @@ package dev.weir.metadata.image;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.record.BrokerFenced;
+import dev.weir.metadata.record.BrokerMembership;
+import dev.weir.metadata.record.BrokerMembershipChanged;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerRemoved;
@@ -22,10 +24,12 @@ import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.ProducerIdsAllocated;
 import dev.weir.metadata.record.RecordsDeleted;
 import dev.weir.metadata.record.ReplicaDirectoryChanged;
+import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
 
 import org.pcollections.PSortedMap;
+import org.pcollections.PSortedSet;
 import org.pcollections.TreePMap;
 import org.pcollections.TreePSet;
 import org.pcollections.TreePVector;
@@ -50,8 +54,10 @@ final class ImageBuilder {
     private PSortedMap<UUID, TopicImage> topics;
     private PSortedMap<String, UUID> topicNames;
     private int partitionCount;
+    private PSortedSet<TopicIdPartition> reassigning;
     private PSortedMap<Integer, BrokerState> brokers;
     private long lastRegistrationNumber;
+    private PSortedMap<Integer, BrokerMembershipChanged> memberships;
     private PSortedMap<ConfigScope, PSortedMap<String, String>> configs;
     private long nextProducerId;
 
@@ -67,7 +73,9 @@ final class ImageBuilder {
         topics = before.topics().byId();
         topicNames = before.topics().idByName();
         partitionCount = before.topics().partitionCount();
+        reassigning = before.topics().reassigning();
         brokers = before.brokers().byId();
+        memberships = before.brokers().memberships();
         lastRegistrationNumber = before.brokers().lastRegistrationNumber();
         configs = before.configs().byScope();
         nextProducerId = before.nextProducerId();
@@ -101,6 +109,8 @@ final class ImageBuilder {
                     changeDirectories(nodeId, directoryId, false);
             case ProducerIdsAllocated allocated -> allocateProducerIds(allocated);
             case RecordsDeleted deleted -> deleteRecords(deleted);
+            case ReplicasChanged changed -> changeReplicas(changed);
+            case BrokerMembershipChanged changed -> changeMembership(changed);
         }
     }
 
@@ -110,8 +120,8 @@ final class ImageBuilder {
                 offset,
                 activation,
                 features,
-                new TopicsImage(topics, topicNames, partitionCount),
-                new BrokersImage(brokers, lastRegistrationNumber),
+                new TopicsImage(topics, topicNames, partitionCount, reassigning),
+                new BrokersImage(brokers, lastRegistrationNumber, memberships),
                 new ConfigsImage(configs),
                 nextProducerId);
     }
@@ -150,6 +160,11 @@ final class ImageBuilder {
         topics = topics.minus(topicId);
         topicNames = topicNames.minus(topic.name());
         partitionCount -= topic.partitions().size();
+        reassigning =
+                reassigning.minusAll(
+                        reassigning.subSet(
+                                new TopicIdPartition(topicId, 0),
+                                new TopicIdPartition(topicId, Integer.MAX_VALUE)));
         var scope = new ConfigScope.Topic(topicId);
         configs = configs.minus(scope);
         changedConfigs.remove(scope);
@@ -170,12 +185,31 @@ final class ImageBuilder {
                 topics.plus(
                         topic.topicId(), new TopicImage(topic.topicId(), topic.name(), partitions));
         partitionCount++;
-        changedPartitions.add(new TopicIdPartition(created.topicId(), created.partition()));
+        onPartitionChanged(
+                new TopicIdPartition(created.topicId(), created.partition()), created.state());
     }
 
     private void changePartition(PartitionChanged changed) {
         var partition = new TopicIdPartition(changed.topicId(), changed.partition());
         var state = partition(partition, changed);
+        checkEpochs(state, changed);
+        putPartition(partition, state.with(changed));
+    }
+
+    private void changeReplicas(ReplicasChanged changed) {
+        var partition = new TopicIdPartition(changed.topicId(), changed.partition());
+        var state = partition(partition, changed);
+        checkEpochs(
+                state,
+                PartitionChanged.to(changed.topicId(), changed.partition(), changed.state()));
+        check(
+                changed.state().deleted().equals(state.deleted()),
+                "the deletion boundary changes",
+                changed);
+        putPartition(partition, changed.state());
+    }
+
+    private static void checkEpochs(PartitionState state, PartitionChanged changed) {
         check(
                 changed.partitionEpoch() == state.partitionEpoch() + 1,
                 "the partition epoch does not follow " + state.partitionEpoch(),
@@ -186,7 +220,6 @@ final class ImageBuilder {
                         || changed.leader().equals(state.leader()),
                 "the leader changes without a new leader epoch",
                 changed);
-        putPartition(partition, state.with(changed));
     }
 
     private void moveReplica(ReplicaDirectoryChanged changed) {
@@ -211,7 +244,13 @@ final class ImageBuilder {
         topics =
                 topics.plus(
                         topic.topicId(), new TopicImage(topic.topicId(), topic.name(), partitions));
+        onPartitionChanged(partition, state);
+    }
+
+    private void onPartitionChanged(TopicIdPartition partition, PartitionState state) {
         changedPartitions.add(partition);
+        reassigning =
+                state.isReassigning() ? reassigning.plus(partition) : reassigning.minus(partition);
     }
 
     private PSortedMap<String, String> configsOf(ConfigScope scope) {
@@ -250,6 +289,14 @@ final class ImageBuilder {
         broker(nodeId, number);
         brokers = brokers.minus(nodeId);
         changedBrokers.add(nodeId);
+    }
+
+    private void changeMembership(BrokerMembershipChanged changed) {
+        memberships =
+                changed.membership() == BrokerMembership.ACTIVE
+                        ? memberships.minus(changed.nodeId())
+                        : memberships.plus(changed.nodeId(), changed);
+        changedBrokers.add(changed.nodeId());
     }
 
     private void changeDirectories(int nodeId, UUID directoryId, boolean failed) {

@@ -18,9 +18,9 @@ import java.util.List;
 /// Converts a [ClusterImage] to the metadata records that rebuild it from an empty image, for
 /// writing snapshots.
 ///
-/// The order is fixed: features, brokers (by registration number, as replay requires), topics with
-/// their partitions, and configuration. The offset, activation, next producer id and last
-/// registration number are stored in the snapshot header instead.
+/// The order is fixed: features, brokers (by registration number, as replay requires), memberships,
+/// topics with their partitions, and configuration. The offset, activation, next producer id and
+/// last registration number are stored in the snapshot header instead.
 final class ImageRecordGenerator {
 
     private ImageRecordGenerator() {}
@@ -32,6 +32,7 @@ final class ImageRecordGenerator {
         image.brokers().all().stream()
                 .sorted(Comparator.comparingLong(b -> b.registration().registrationNumber()))
                 .forEach(broker -> addBroker(broker, records));
+        records.addAll(image.brokers().memberships().values());
         image.topics().all().forEach(topic -> addTopic(topic, records));
         image.configs()
                 .byScope()

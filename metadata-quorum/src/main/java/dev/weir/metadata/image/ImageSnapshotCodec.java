@@ -146,7 +146,10 @@ public final class ImageSnapshotCodec {
                 image.activation(),
                 image.features(),
                 image.topics(),
-                new BrokersImage(image.brokers().byId(), header.getLastRegistrationNumber()),
+                new BrokersImage(
+                        image.brokers().byId(),
+                        header.getLastRegistrationNumber(),
+                        image.brokers().memberships()),
                 image.configs(),
                 header.getNextProducerId());
     }

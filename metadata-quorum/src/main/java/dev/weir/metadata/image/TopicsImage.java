@@ -5,7 +5,9 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.record.PartitionState;
 
 import org.pcollections.PSortedMap;
+import org.pcollections.PSortedSet;
 import org.pcollections.TreePMap;
+import org.pcollections.TreePSet;
 
 import java.util.Collection;
 import java.util.Optional;
@@ -16,11 +18,16 @@ import java.util.UUID;
 /// @param byId the topics, sorted by id
 /// @param idByName the topic ids, sorted by name
 /// @param partitionCount the total number of partitions in all topics
+/// @param reassigning the partitions that have target replicas
 public record TopicsImage(
-        PSortedMap<UUID, TopicImage> byId, PSortedMap<String, UUID> idByName, int partitionCount) {
+        PSortedMap<UUID, TopicImage> byId,
+        PSortedMap<String, UUID> idByName,
+        int partitionCount,
+        PSortedSet<TopicIdPartition> reassigning) {
 
     /// The image without topics.
-    public static final TopicsImage EMPTY = new TopicsImage(TreePMap.empty(), TreePMap.empty(), 0);
+    public static final TopicsImage EMPTY =
+            new TopicsImage(TreePMap.empty(), TreePMap.empty(), 0, TreePSet.empty());
 
     /// Returns the topic with this id, if it exists.
     public Optional<TopicImage> topic(UUID topicId) {

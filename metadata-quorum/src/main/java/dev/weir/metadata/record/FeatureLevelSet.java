@@ -13,14 +13,18 @@ public record FeatureLevelSet(String feature, int level) implements MetadataReco
     /// The feature that versions the cluster's formats and protocols.
     public static final String WEIR_VERSION = "weir.version";
 
-    /// The level of a new cluster, and the lowest that this build supports.
-    public static final int WEIR_VERSION_LEVEL = 1;
+    /// The lowest level that this build supports.
+    public static final int MIN_WEIR_VERSION_LEVEL = 1;
 
     /// The level from which the metadata may contain group configurations.
     public static final int GROUP_CONFIGS_LEVEL = 2;
 
-    /// The highest level that this build supports.
-    public static final int MAX_WEIR_VERSION_LEVEL = GROUP_CONFIGS_LEVEL;
+    /// The level from which the metadata may contain [ReplicasChanged] and
+    /// [BrokerMembershipChanged].
+    public static final int REASSIGNMENT_LEVEL = 3;
+
+    /// The highest level that this build supports, and the level of a new cluster.
+    public static final int MAX_WEIR_VERSION_LEVEL = REASSIGNMENT_LEVEL;
 
     public FeatureLevelSet {
         ArgumentChecks.notEmpty(feature, "feature");

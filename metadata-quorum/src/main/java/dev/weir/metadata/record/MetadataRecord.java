@@ -24,4 +24,6 @@ public sealed interface MetadataRecord
                 DirectoryFailed,
                 DirectoryRestored,
                 ProducerIdsAllocated,
-                RecordsDeleted {}
+                RecordsDeleted,
+                ReplicasChanged,
+                BrokerMembershipChanged {}

@@ -12,10 +12,16 @@ import java.util.UUID;
 /// A partition's replica assignment, leader, ISR and epochs in the cluster metadata. Immutable.
 ///
 /// **Invariant:** `isr`, `elr` and `recovering` are disjoint subsets of `replicas`, in the order of
-/// `replicas`. The leader is in the ISR. `directories` has one entry per replica.
+/// `replicas`. The leader is in the ISR. `directories` has one entry per replica. There are more
+/// replicas than the replication factor only during a reassignment.
 ///
-/// @param replicas the node ids, the preferred leader first; never empty
+/// @param replicas the node ids, the preferred leader first; never empty. During a reassignment,
+///   the original replicas are followed by the added ones.
 /// @param directories the log directory of each replica, in the same order (KIP-858)
+/// @param replicationFactor the number of original replicas, which changes only when a reassignment
+///   completes. `min.insync.replicas` is derived from it, never from the size of `replicas`.
+/// @param targetReplicas the replicas that a reassignment leads to, the preferred leader first;
+///   empty if there is no reassignment
 /// @param isr the in-sync replicas; a record is committed when all of them have it
 /// @param elr the eligible leader replicas, which are not in sync but have all committed records
 ///   (KIP-966)
@@ -31,6 +37,8 @@ import java.util.UUID;
 public record PartitionState(
         List<Integer> replicas,
         List<UUID> directories,
+        int replicationFactor,
+        List<Integer> targetReplicas,
         List<Integer> isr,
         List<Integer> elr,
         List<Integer> recovering,
@@ -48,6 +56,18 @@ public record PartitionState(
         }
         replicas = ArgumentChecks.distinct(replicas, "replicas");
         directories = List.copyOf(directories);
+        targetReplicas = ArgumentChecks.distinct(targetReplicas, "targetReplicas");
+        ArgumentChecks.atLeast(1, replicationFactor, "replicationFactor");
+        if (replicationFactor > replicas.size()
+                || (targetReplicas.isEmpty() && replicationFactor < replicas.size())) {
+            throw new IllegalArgumentException(
+                    "replication factor "
+                            + replicationFactor
+                            + " does not match the replicas "
+                            + replicas
+                            + " with the target "
+                            + targetReplicas);
+        }
         isr = ArgumentChecks.distinct(isr, "isr");
         elr = ArgumentChecks.distinct(elr, "elr");
         recovering = ArgumentChecks.distinct(recovering, "recovering");
@@ -76,80 +96,69 @@ public record PartitionState(
         }
     }
 
-    /// Creates the state of a partition that has never had an unclean election.
-    public PartitionState(
-            List<Integer> replicas,
-            List<UUID> directories,
-            List<Integer> isr,
-            List<Integer> elr,
-            List<Integer> recovering,
-            OptionalInt leader,
-            int leaderEpoch,
-            int partitionEpoch,
-            boolean fsyncUnproven,
-            DeletionBoundary deleted) {
-        this(
-                replicas,
-                directories,
-                isr,
-                elr,
-                recovering,
-                leader,
-                leaderEpoch,
-                partitionEpoch,
-                fsyncUnproven,
-                0,
-                deleted);
+    /// Returns a builder for a new partition: all replicas are in sync, the first one leads, and
+    /// all epochs are 0.
+    public static Builder builder(List<Integer> replicas, List<UUID> directories) {
+        return new Builder(replicas, directories);
+    }
+
+    /// Returns a builder that starts from this state.
+    public Builder toBuilder() {
+        return builder(replicas, directories)
+                .replicationFactor(replicationFactor)
+                .targetReplicas(targetReplicas)
+                .isr(isr)
+                .elr(elr)
+                .recovering(recovering)
+                .leader(leader)
+                .leaderEpoch(leaderEpoch)
+                .partitionEpoch(partitionEpoch)
+                .fsyncUnproven(fsyncUnproven)
+                .uncleanEpoch(uncleanEpoch)
+                .deleted(deleted);
     }
 
     /// Returns a copy with `change` applied.
     public PartitionState with(PartitionChanged change) {
-        return new PartitionState(
-                replicas,
-                directories,
-                change.isr(),
-                change.elr(),
-                change.recovering(),
-                change.leader(),
-                change.leaderEpoch(),
-                change.partitionEpoch(),
-                change.fsyncUnproven(),
-                change.uncleanEpoch(),
-                deleted);
+        return toBuilder().apply(change).build();
     }
 
     /// Returns a copy in which the replica on `nodeId` is in another log directory.
     public PartitionState withDirectory(int nodeId, UUID directoryId) {
         var changed = new ArrayList<>(directories);
         changed.set(replicaIndex(nodeId), directoryId);
-        return new PartitionState(
-                replicas,
-                changed,
-                isr,
-                elr,
-                recovering,
-                leader,
-                leaderEpoch,
-                partitionEpoch,
-                fsyncUnproven,
-                uncleanEpoch,
-                deleted);
+        return toBuilder().replicas(replicas, changed).build();
     }
 
     /// Returns a copy with a new deletion boundary.
     public PartitionState withDeleted(DeletionBoundary next) {
-        return new PartitionState(
-                replicas,
-                directories,
-                isr,
-                elr,
-                recovering,
-                leader,
-                leaderEpoch,
-                partitionEpoch,
-                fsyncUnproven,
-                uncleanEpoch,
-                next);
+        return toBuilder().deleted(next).build();
+    }
+
+    /// Returns whether a reassignment is queued or running.
+    public boolean isReassigning() {
+        return !targetReplicas.isEmpty();
+    }
+
+    /// Returns the replicas without those that a running reassignment has added.
+    public List<Integer> originalReplicas() {
+        return replicas.subList(0, replicationFactor);
+    }
+
+    /// Returns the replicas that a running reassignment has added so far.
+    public List<Integer> addedReplicas() {
+        return replicas.subList(replicationFactor, replicas.size());
+    }
+
+    /// Returns the replicas that the partition has once its reassignment, if any, is complete.
+    public List<Integer> finalReplicas() {
+        return isReassigning() ? targetReplicas : replicas;
+    }
+
+    /// Returns whether fewer replicas are in sync than the replication factor. A new replica that
+    /// is still catching up does not make a partition under-replicated.
+    public boolean isUnderReplicated() {
+        return isr.size() < replicationFactor;
     }
 
     /// Returns the log directory of the replica on `nodeId`.
@@ -171,5 +180,123 @@ public record PartitionState(
                     "node " + nodeId + " is not among the replicas " + replicas);
         }
         return replicaIndex;
+    }
+
+    /// Builds a [PartitionState]. The invariants are checked only by [#build]. Not thread-safe.
+    public static final class Builder {
+
+        private List<Integer> replicas;
+        private List<UUID> directories;
+        private int replicationFactor;
+        private List<Integer> targetReplicas = List.of();
+        private List<Integer> isr;
+        private List<Integer> elr = List.of();
+        private List<Integer> recovering = List.of();
+        private OptionalInt leader;
+        private int leaderEpoch;
+        private int partitionEpoch;
+        private boolean fsyncUnproven;
+        private int uncleanEpoch;
+        private DeletionBoundary deleted = DeletionBoundary.NONE;
+
+        private Builder(List<Integer> replicas, List<UUID> directories) {
+            this.replicas = replicas;
+            this.directories = directories;
+            replicationFactor = replicas.size();
+            isr = replicas;
+            leader = replicas.isEmpty() ? OptionalInt.empty() : OptionalInt.of(replicas.getFirst());
+        }
+
+        /// Sets the replicas and their directories. The replication factor stays unchanged.
+        public Builder replicas(List<Integer> replicas, List<UUID> directories) {
+            this.replicas = replicas;
+            this.directories = directories;
+            return this;
+        }
+
+        public Builder replicationFactor(int replicationFactor) {
+            this.replicationFactor = replicationFactor;
+            return this;
+        }
+
+        public Builder targetReplicas(List<Integer> targetReplicas) {
+            this.targetReplicas = targetReplicas;
+            return this;
+        }
+
+        public Builder isr(List<Integer> isr) {
+            this.isr = isr;
+            return this;
+        }
+
+        public Builder elr(List<Integer> elr) {
+            this.elr = elr;
+            return this;
+        }
+
+        public Builder recovering(List<Integer> recovering) {
+            this.recovering = recovering;
+            return this;
+        }
+
+        public Builder leader(OptionalInt leader) {
+            this.leader = leader;
+            return this;
+        }
+
+        public Builder leaderEpoch(int leaderEpoch) {
+            this.leaderEpoch = leaderEpoch;
+            return this;
+        }
+
+        public Builder partitionEpoch(int partitionEpoch) {
+            this.partitionEpoch = partitionEpoch;
+            return this;
+        }
+
+        public Builder fsyncUnproven(boolean fsyncUnproven) {
+            this.fsyncUnproven = fsyncUnproven;
+            return this;
+        }
+
+        public Builder uncleanEpoch(int uncleanEpoch) {
+            this.uncleanEpoch = uncleanEpoch;
+            return this;
+        }
+
+        public Builder deleted(DeletionBoundary deleted) {
+            this.deleted = deleted;
+            return this;
+        }
+
+        /// Sets the leader, the epochs and the member lists to those of `change`.
+        public Builder apply(PartitionChanged change) {
+            return isr(change.isr())
+                    .elr(change.elr())
+                    .recovering(change.recovering())
+                    .leader(change.leader())
+                    .leaderEpoch(change.leaderEpoch())
+                    .partitionEpoch(change.partitionEpoch())
+                    .fsyncUnproven(change.fsyncUnproven())
+                    .uncleanEpoch(change.uncleanEpoch());
+        }
+
+        /// @throws IllegalArgumentException if the values violate an invariant
+        public PartitionState build() {
+            return new PartitionState(
+                    replicas,
+                    directories,
+                    replicationFactor,
+                    targetReplicas,
+                    isr,
+                    elr,
+                    recovering,
+                    leader,
+                    leaderEpoch,
+                    partitionEpoch,
+                    fsyncUnproven,
+                    uncleanEpoch,
+                    deleted);
+        }
     }
 }

@@ -6,6 +6,8 @@ import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.image.ApplyResult.Applied;
 import dev.weir.metadata.record.BrokerFenced;
+import dev.weir.metadata.record.BrokerMembership;
+import dev.weir.metadata.record.BrokerMembershipChanged;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerRemoved;
@@ -21,6 +23,7 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.ProducerIdsAllocated;
 import dev.weir.metadata.record.RecordsDeleted;
+import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
 
@@ -87,7 +90,7 @@ final class RandomMetadataLog {
     }
 
     private List<MetadataRecord> records(ClusterImage base) {
-        return switch (random.nextInt(9)) {
+        return switch (random.nextInt(11)) {
             case 0, 1 -> createTopic();
             case 2 -> changePartition(base).orElseGet(this::createTopic);
             case 3 -> changeTopic(base).orElseGet(this::createTopic);
@@ -95,6 +98,8 @@ final class RandomMetadataLog {
             case 5 -> changeBroker(base).orElseGet(() -> List.of(registration(base)));
             case 6 -> deleteRecords(base).orElseGet(this::createTopic);
             case 7 -> List.of(new ConfigSet(scope(), "k" + random.nextInt(3), "v" + names++));
+            case 8 -> changeReplicas(base).orElseGet(this::createTopic);
+            case 9 -> List.of(membership());
             default ->
                     List.of(new ProducerIdsAllocated(base.nextProducerId(), 1 + random.nextInt(9)));
         };
@@ -120,17 +125,10 @@ final class RandomMetadataLog {
     }
 
     private PartitionState state() {
-        return new PartitionState(
-                List.of(1, 2, 3),
-                List.of(new UUID(1, 1), new UUID(1, 2), new UUID(1, 3)),
-                List.of(1, 2, 3),
-                List.of(),
-                List.of(),
-                OptionalInt.of(1),
-                0,
-                0,
-                random.nextBoolean(),
-                DeletionBoundary.NONE);
+        return PartitionState.builder(
+                        List.of(1, 2, 3), List.of(new UUID(1, 1), new UUID(1, 2), new UUID(1, 3)))
+                .fsyncUnproven(random.nextBoolean())
+                .build();
     }
 
     private Optional<TopicImage> someTopic(ClusterImage base) {
@@ -158,6 +156,40 @@ final class RandomMetadataLog {
                                             false,
                                             state.leaderEpoch()));
                         });
+    }
+
+    /// Starts or cancels a reassignment.
+    private Optional<List<MetadataRecord>> changeReplicas(ClusterImage base) {
+        return someTopic(base)
+                .map(
+                        topic -> {
+                            var state = topic.partitions().getFirst();
+                            var next = state.toBuilder().partitionEpoch(state.partitionEpoch() + 1);
+                            if (state.isReassigning()) {
+                                next.replicas(
+                                                state.originalReplicas(),
+                                                state.directories().subList(0, 3))
+                                        .targetReplicas(List.of());
+                            } else {
+                                next.replicas(
+                                                List.of(1, 2, 3, 4),
+                                                List.of(
+                                                        new UUID(1, 1),
+                                                        new UUID(1, 2),
+                                                        new UUID(1, 3),
+                                                        new UUID(1, 4)))
+                                        .targetReplicas(List.of(4, 2));
+                            }
+                            return List.of(new ReplicasChanged(topic.topicId(), 0, next.build()));
+                        });
+    }
+
+    private MetadataRecord membership() {
+        var memberships = BrokerMembership.values();
+        return new BrokerMembershipChanged(
+                1 + random.nextInt(4),
+                new UUID(1, 1),
+                memberships[random.nextInt(memberships.length)]);
     }
 
     private Optional<List<MetadataRecord>> deleteRecords(ClusterImage base) {

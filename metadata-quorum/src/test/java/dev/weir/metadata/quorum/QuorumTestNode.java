@@ -9,6 +9,7 @@ import dev.weir.metadata.controller.core.CommandOutcome.Committed;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.Heartbeat;
+import dev.weir.metadata.record.FeatureLevelSet;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -82,7 +83,7 @@ final class QuorumTestNode implements AutoCloseable {
                                 Optional.empty(),
                                 List.of(quorum.identity().directoryId()),
                                 1,
-                                1,
+                                FeatureLevelSet.MAX_WEIR_VERSION_LEVEL,
                                 true,
                                 List.of()));
         session = quorum.gateway().openSession(nodeId, incarnation);

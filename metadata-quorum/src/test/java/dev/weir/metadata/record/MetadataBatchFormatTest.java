@@ -70,9 +70,9 @@ class MetadataBatchFormatTest {
 
     @Test
     void rejectsUnknownTypeAndVersion() {
-        assertThatThrownBy(() -> MetadataBatchCodec.decode(batchOf(19, 0, ByteString.EMPTY)))
+        assertThatThrownBy(() -> MetadataBatchCodec.decode(batchOf(99, 0, ByteString.EMPTY)))
                 .isInstanceOf(UnknownRecordException.class)
-                .hasMessageContaining("type 19 version 0");
+                .hasMessageContaining("type 99 version 0");
         assertThatThrownBy(() -> MetadataBatchCodec.decode(batchOf(0, 0, ByteString.EMPTY)))
                 .isInstanceOf(UnknownRecordException.class);
         assertThatThrownBy(() -> MetadataBatchCodec.decode(batchOf(-1, 0, ByteString.EMPTY)))
@@ -212,5 +212,11 @@ class MetadataBatchFormatTest {
                     "080f1a140809121000000000000033330000000000004444",
                     "08101a14080a121000000000000033330000000000004444",
                     "08111a0608f85510e807",
-                    "08121a1b0a100000000000001111000000000000222210031a0508d00f1007");
+                    "08121a1b0a100000000000001111000000000000222210031a0508d00f1007",
+                    "08131a770a100000000000001111000000000000222210041a0403010204224000000000"
+                        + "000033330000000000004444000000000000555500000000000066660000000000003333"
+                        + "0000000000004444000000000000333300000000000044442a1208031007180922020301"
+                        + "2a0102320104380138014203040105",
+                    "08141a25080b1210000000000000333300000000000044441a0f4445434f4d4d49535349"
+                            + "4f4e494e47");
 }

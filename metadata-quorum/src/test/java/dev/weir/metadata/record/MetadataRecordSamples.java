@@ -7,7 +7,6 @@ import dev.weir.metadata.common.Endpoint;
 
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.UUID;
 
 /// Sample metadata records of every type. The fields have distinct values, so that tests detect
@@ -22,17 +21,16 @@ public final class MetadataRecordSamples {
     private MetadataRecordSamples() {}
 
     public static PartitionState partition() {
-        return new PartitionState(
-                List.of(3, 1, 2, 4),
-                List.of(DIRECTORY, OTHER_DIRECTORY, DIRECTORY, DIRECTORY),
-                List.of(3, 1),
-                List.of(2),
-                List.of(4),
-                OptionalInt.of(3),
-                7,
-                9,
-                true,
-                DeletionBoundary.NONE);
+        return PartitionState.builder(
+                        List.of(3, 1, 2, 4),
+                        List.of(DIRECTORY, OTHER_DIRECTORY, DIRECTORY, DIRECTORY))
+                .isr(List.of(3, 1))
+                .elr(List.of(2))
+                .recovering(List.of(4))
+                .leaderEpoch(7)
+                .partitionEpoch(9)
+                .fsyncUnproven(true)
+                .build();
     }
 
     public static BrokerRegistration registration() {
@@ -71,6 +69,14 @@ public final class MetadataRecordSamples {
                 new DirectoryFailed(9, DIRECTORY),
                 new DirectoryRestored(10, DIRECTORY),
                 new ProducerIdsAllocated(11_000, 1_000),
-                new RecordsDeleted(TOPIC, 3, new DeletionBoundary(2_000, 7)));
+                new RecordsDeleted(TOPIC, 3, new DeletionBoundary(2_000, 7)),
+                new ReplicasChanged(
+                        TOPIC,
+                        4,
+                        partition().toBuilder()
+                                .replicationFactor(3)
+                                .targetReplicas(List.of(4, 1, 5))
+                                .build()),
+                new BrokerMembershipChanged(11, DIRECTORY, BrokerMembership.DECOMMISSIONING));
     }
 }

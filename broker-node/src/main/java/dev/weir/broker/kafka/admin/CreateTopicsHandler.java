@@ -100,7 +100,7 @@ public final class CreateTopicsHandler implements KafkaApiHandler<CreateTopicsRe
     private CreatableTopicResult result(
             CommittedCommandResult<TopicCreatedOrAltered> created, Map<String, String> overrides) {
         var partitions = created.result().partitions();
-        int replicas = partitions.getFirst().replicas().size();
+        int replicas = partitions.getFirst().replicationFactor();
         return new CreatableTopicResult()
                 .setName(created.result().name())
                 .setTopicId(KafkaUuids.toKafka(created.result().topicId()))

@@ -86,7 +86,9 @@ public record ChangeDescription(
 
     private static String describeSize(TopicImage topic) {
         int replicas =
-                topic.partitions().isEmpty() ? 0 : topic.partitions().getFirst().replicas().size();
+                topic.partitions().isEmpty()
+                        ? 0
+                        : topic.partitions().getFirst().replicationFactor();
         return ", "
                 + FindingText.partitions(topic.partitions().size())
                 + ", "

@@ -55,7 +55,7 @@ public record PartitionFacts(
     /// capped at the replication factor.
     int effectiveMinIsr() {
         long configured = Long.parseLong(setting(ConfigKeys.MIN_INSYNC_REPLICAS).value());
-        return (int) Math.min(configured, state().replicas().size());
+        return (int) Math.min(configured, state().replicationFactor());
     }
 
     boolean isUnderMinIsr() {
@@ -64,7 +64,7 @@ public record PartitionFacts(
 
     /// Returns the effective value of a key for the topic.
     EffectiveSetting setting(ConfigKey key) {
-        var resolved = configs.forTopic(key, topic.topicId(), state().replicas().size());
+        var resolved = configs.forTopic(key, topic.topicId(), state().replicationFactor());
         return new EffectiveSetting(key.name(), resolved.value(), resolved.source());
     }
 }

@@ -77,9 +77,9 @@ public final class PartitionFindings {
                 List.of(),
                 FindingText.nodes(List.of(state.leader().orElseThrow()))
                         + " is the leader"
-                        + (state.replicas().size() == 1
+                        + (state.replicationFactor() == 1
                                 ? " and the only replica"
-                                : ", all " + state.replicas().size() + " replicas are in sync")
+                                : ", all " + state.replicationFactor() + " replicas are in sync")
                         + ", and commits are not delayed");
     }
 
@@ -200,7 +200,7 @@ public final class PartitionFindings {
 
     private static Finding notEnoughReplicas(PartitionFacts facts) {
         int inSync = facts.state().isr().size();
-        int replicas = facts.state().replicas().size();
+        int replicas = facts.state().replicationFactor();
         int needed = facts.effectiveMinIsr();
         var minimum = facts.setting(ConfigKeys.MIN_INSYNC_REPLICAS);
         var finding =

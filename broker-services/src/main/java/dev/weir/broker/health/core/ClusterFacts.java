@@ -57,7 +57,7 @@ public record ClusterFacts(
     }
 
     int minInsync(TopicImage topic) {
-        int replicas = topic.partitions().getFirst().replicas().size();
+        int replicas = topic.partitions().getFirst().replicationFactor();
         long configured =
                 configs.forTopic(ConfigKeys.MIN_INSYNC_REPLICAS, topic.topicId(), replicas)
                         .number();

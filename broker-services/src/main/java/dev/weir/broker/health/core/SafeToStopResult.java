@@ -50,7 +50,7 @@ public record SafeToStopResult(boolean safeToStop, String reason) {
                         state.isr().stream()
                                 .filter(id -> id != nodeId && facts.hasResponded(id))
                                 .count();
-                if (state.replicas().size() == 1) {
+                if (state.replicationFactor() == 1) {
                     soleReplicas++;
                 } else if (others == 0 || (others < needed && state.isr().size() >= needed)) {
                     return new SafeToStopResult(
@@ -63,7 +63,7 @@ public record SafeToStopResult(boolean safeToStop, String reason) {
                                     + ": writes require "
                                     + needed
                                     + " of its "
-                                    + state.replicas().size()
+                                    + state.replicationFactor()
                                     + " replicas");
                 }
             }

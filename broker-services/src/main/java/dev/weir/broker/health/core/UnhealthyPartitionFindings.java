@@ -84,7 +84,7 @@ record UnhealthyPartitionFindings(
             if (topic == null || state == null) {
                 continue;
             }
-            withSingleIsr += state.isr().size() == 1 && state.replicas().size() > 1 ? 1 : 0;
+            withSingleIsr += state.isr().size() == 1 && state.replicationFactor() > 1 ? 1 : 0;
             if (state.leader().isEmpty()) {
                 leaderless.add(topic, id, state, each.getValue());
             } else if (state.isr().size() < facts.minInsync(topic)) {
@@ -144,7 +144,7 @@ record UnhealthyPartitionFindings(
                         "%d of %d replicas %s in sync, but min.insync.replicas requires %d. %s must rejoin the ISR."
                                 .formatted(
                                         inSync,
-                                        example.state().replicas().size(),
+                                        example.state().replicationFactor(),
                                         inSync == 1 ? "is" : "are",
                                         needed,
                                         needed - inSync == 1
@@ -169,7 +169,7 @@ record UnhealthyPartitionFindings(
                                 + " has "
                                 + example.state().isr().size()
                                 + " of "
-                                + example.state().replicas().size()
+                                + example.state().replicationFactor()
                                 + " replicas in sync"
                         : FindingText.partitions(category.names.size())
                                 + " are under-replicated"

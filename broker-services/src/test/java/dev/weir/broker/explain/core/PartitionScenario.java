@@ -173,17 +173,17 @@ final class PartitionScenario {
                 new PartitionCreated(
                         TOPIC,
                         0,
-                        new PartitionState(
-                                NODES,
-                                NODES.stream().map(PartitionScenario::directory).toList(),
-                                isr,
-                                elr,
-                                recovering,
-                                leader,
-                                3,
-                                7,
-                                false,
-                                new DeletionBoundary(deletedBelow, 3))));
+                        PartitionState.builder(
+                                        NODES,
+                                        NODES.stream().map(PartitionScenario::directory).toList())
+                                .isr(isr)
+                                .elr(elr)
+                                .recovering(recovering)
+                                .leader(leader)
+                                .leaderEpoch(3)
+                                .partitionEpoch(7)
+                                .deleted(new DeletionBoundary(deletedBelow, 3))
+                                .build()));
         records.addAll(extraRecords);
         return ClusterImage.EMPTY.with(records);
     }

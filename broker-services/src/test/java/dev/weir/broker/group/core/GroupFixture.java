@@ -2,7 +2,6 @@
 package dev.weir.broker.group.core;
 
 import dev.weir.broker.group.classic.core.ClassicRequest;
-import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.common.Endpoint;
@@ -131,17 +130,7 @@ public final class GroupFixture {
     }
 
     private static PartitionState onNode(int node) {
-        return new PartitionState(
-                List.of(node),
-                List.of(new UUID(0, node)),
-                List.of(node),
-                List.of(),
-                List.of(),
-                OptionalInt.of(node),
-                0,
-                0,
-                false,
-                DeletionBoundary.NONE);
+        return PartitionState.builder(List.of(node), List.of(new UUID(0, node))).build();
     }
 
     static UUID topicId(String name) {

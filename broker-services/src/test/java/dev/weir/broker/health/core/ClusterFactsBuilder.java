@@ -223,17 +223,14 @@ final class ClusterFactsBuilder {
                 new PartitionCreated(
                         PARTITION.topicId(),
                         0,
-                        new PartitionState(
-                                IDS,
-                                IDS.stream().map(id -> new UUID(2, id)).toList(),
-                                isr,
-                                List.of(),
-                                List.of(),
-                                partitionLeader,
-                                3,
-                                7,
-                                false,
-                                new DeletionBoundary(0, 3))));
+                        PartitionState.builder(
+                                        IDS, IDS.stream().map(id -> new UUID(2, id)).toList())
+                                .isr(isr)
+                                .leader(partitionLeader)
+                                .leaderEpoch(3)
+                                .partitionEpoch(7)
+                                .deleted(new DeletionBoundary(0, 3))
+                                .build()));
         IDS.stream()
                 .filter(id -> !node(id).isRegistered)
                 .forEach(id -> records.add(new BrokerRemoved(id, id)));

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.lifecycle.core;
 
-import dev.weir.common.DeletionBoundary;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandRejection;
@@ -12,6 +11,7 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerUnfenced;
+import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
@@ -56,7 +56,7 @@ final class LifecycleFixture {
                 Optional.empty(),
                 List.of(DIRECTORY),
                 1,
-                1,
+                FeatureLevelSet.MAX_WEIR_VERSION_LEVEL,
                 true,
                 List.of());
     }
@@ -185,17 +185,13 @@ final class LifecycleFixture {
                 new PartitionCreated(
                         TOPIC,
                         0,
-                        new PartitionState(
-                                List.of(NODE, 1),
-                                List.of(DIRECTORY, new UUID(1, 1)),
-                                isr,
-                                List.of(),
-                                recovering,
-                                leader,
-                                1,
-                                1,
-                                false,
-                                DeletionBoundary.NONE)));
+                        PartitionState.builder(List.of(NODE, 1), List.of(DIRECTORY, new UUID(1, 1)))
+                                .isr(isr)
+                                .recovering(recovering)
+                                .leader(leader)
+                                .leaderEpoch(1)
+                                .partitionEpoch(1)
+                                .build()));
     }
 
     /// Returns the first controller call among the effects.

@@ -10,7 +10,6 @@ import static dev.weir.broker.lifecycle.core.LifecycleFixture.of;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.lifecycle.core.LifecycleEffect.CompleteIsrProposal;
-import dev.weir.common.DeletionBoundary;
 import dev.weir.common.IsrMember;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.CommandRejection;
@@ -25,7 +24,6 @@ import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalInt;
 import java.util.TreeSet;
 import java.util.UUID;
 
@@ -66,17 +64,10 @@ class ReplicaControllerRequestQueueTest {
     void mapsControllerOutcomeToIsrOutcome() {
         var accepted = call(propose(0, 1));
         var state =
-                new PartitionState(
-                        List.of(NODE, 1),
-                        List.of(OTHER, INCARNATION),
-                        List.of(NODE, 1),
-                        List.of(),
-                        List.of(),
-                        OptionalInt.of(NODE),
-                        3,
-                        5,
-                        false,
-                        DeletionBoundary.NONE);
+                PartitionState.builder(List.of(NODE, 1), List.of(OTHER, INCARNATION))
+                        .leaderEpoch(3)
+                        .partitionEpoch(5)
+                        .build();
         assertThat(script.committed(accepted.callId(), new CommandResult.PartitionUpdated(state)))
                 .contains(
                         proposalResult(

@@ -27,6 +27,7 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
+import dev.weir.metadata.record.ReplicasChanged;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -456,17 +457,21 @@ public final class ActiveController {
 
     private void markChanged(List<MetadataRecord> records) {
         for (var record : records) {
-            if (record instanceof PartitionChanged change) {
-                changedPartitions.add(new TopicIdPartition(change.topicId(), change.partition()));
-            } else {
-                isMaintenanceDue = true;
+            switch (record) {
+                case PartitionChanged change ->
+                        changedPartitions.add(
+                                new TopicIdPartition(change.topicId(), change.partition()));
+                case ReplicasChanged change ->
+                        changedPartitions.add(
+                                new TopicIdPartition(change.topicId(), change.partition()));
+                default -> isMaintenanceDue = true;
             }
         }
         isMaintenanceDue |= unconfirmedLeaders.hasPending();
     }
 
-    /// Proposes the controller's own changes, such as fencing and elections, while any are due and
-    /// the limits on proposals allow.
+    /// Proposes the controller's own changes, such as fencing, elections and reassignment steps,
+    /// while any are due and the limits on proposals allow.
     private void runMaintenance(List<ControllerEffect> effects) {
         while ((isMaintenanceDue || !changedPartitions.isEmpty())
                 && phase instanceof Phase.Active(var term, var pending)
@@ -482,7 +487,11 @@ public final class ActiveController {
                             : ControllerMaintenance.reconcilePartitions(context, changedPartitions);
             changedPartitions.clear();
             if (records.isEmpty()) {
+                // Reassignments advance only when all leaders and ISRs match the live brokers.
                 isMaintenanceDue = false;
+                records = ReassignmentScheduler.nextBatch(context);
+            }
+            if (records.isEmpty()) {
                 return;
             }
             propose(records, term, pending, effects);

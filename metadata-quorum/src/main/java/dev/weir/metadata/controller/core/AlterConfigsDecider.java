@@ -15,7 +15,6 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.ConfigRemoved;
 import dev.weir.metadata.record.ConfigSet;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionState;
@@ -71,35 +70,14 @@ final class AlterConfigsDecider {
         if (error.isPresent()) {
             return ControllerDecision.reject(Code.INVALID_CONFIG, error.get());
         }
-        var records = new ArrayList<>(records(scope, command.changes(), context));
-        if (scope instanceof ConfigScope.Group
-                && !records.isEmpty()
-                && featureLevel(context.image()) < GROUP_CONFIGS_LEVEL) {
-            var outdated = nodesBelow(GROUP_CONFIGS_LEVEL, context.image());
-            if (!outdated.isEmpty()) {
-                return ControllerDecision.reject(
-                        Code.UNSUPPORTED_VERSION,
-                        "group configurations need feature level %d; upgrade node(s) %s first"
-                                .formatted(GROUP_CONFIGS_LEVEL, outdated));
-            }
-            records.add(new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, GROUP_CONFIGS_LEVEL));
+        var records = records(scope, command.changes(), context);
+        var unsupported =
+                FeatureGate.require(context.image(), GROUP_CONFIGS_LEVEL, "group configuration");
+        if (scope instanceof ConfigScope.Group && !records.isEmpty() && unsupported.isPresent()) {
+            return new ControllerDecision.Reject(unsupported.get());
         }
         return ControllerDecision.accept(
                 command.validateOnly() ? List.of() : records, new CommandResult.Done());
-    }
-
-    private static int featureLevel(ClusterImage image) {
-        return image.features()
-                .getOrDefault(FeatureLevelSet.WEIR_VERSION, FeatureLevelSet.WEIR_VERSION_LEVEL);
-    }
-
-    /// Includes nodes that are down, because they read the metadata when they return.
-    private static List<Integer> nodesBelow(int level, ClusterImage image) {
-        return image.brokers().all().stream()
-                .filter(broker -> broker.registration().weirVersionMax() < level)
-                .map(broker -> broker.nodeId())
-                .sorted()
-                .toList();
     }
 
     private static Optional<ControllerDecision> checkScopeExists(
@@ -202,7 +180,7 @@ final class AlterConfigsDecider {
         var isFsync = TopicReplicationConfig.isFsync(after.configs(), topicId);
         for (var partition = 0; partition < topic.partitions().size(); partition++) {
             var state = topic.partitions().get(partition);
-            var rf = state.replicas().size();
+            var rf = state.replicationFactor();
             var oldMin = TopicReplicationConfig.minInsyncReplicas(before.configs(), topicId, rf);
             var newMin = TopicReplicationConfig.minInsyncReplicas(after.configs(), topicId, rf);
             var next = state;

@@ -40,7 +40,7 @@ final class AlterTopicDecider {
         }
         List<PartitionState> added = List.of();
         if (total > count) {
-            var replicationFactor = topic.partitions().getFirst().replicas().size();
+            var replicationFactor = topic.partitions().getFirst().finalReplicas().size();
             var brokers = context.usableBrokers();
             if (replicationFactor > brokers.size()
                     || !DecisionContext.isActive(brokers.getFirst())) {

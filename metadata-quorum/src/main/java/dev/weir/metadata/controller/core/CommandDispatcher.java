@@ -42,6 +42,12 @@ final class CommandDispatcher {
                     DeleteRecordsDecider.decide(delete, context);
             case ControllerCommand.ReportFailedDirectory report ->
                     DirectoryFailureDecider.decide(report, context);
+            case ControllerCommand.AlterReassignments alter ->
+                    AlterReassignmentsDecider.decide(alter, context);
+            case ControllerCommand.ChangeMembership change ->
+                    MembershipDecider.decide(change, context);
+            case ControllerCommand.FinalizeUpgrade upgrade ->
+                    FinalizeUpgradeDecider.decide(upgrade, context);
             case ControllerCommand.VoterCommand voters ->
                     throw new IllegalStateException(
                             "voter changes must be handled by the event loop, not the controller"

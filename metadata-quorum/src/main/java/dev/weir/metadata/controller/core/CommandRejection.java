@@ -69,6 +69,19 @@ public record CommandRejection(Code code, String message) {
         VOTER_NOT_READY,
         /// Another voter change is in progress.
         VOTER_CHANGE_IN_PROGRESS,
+        /// A list of replicas is empty, repeats a node, or contains a node that is unknown or
+        /// cannot receive replicas.
+        INVALID_REPLICA_ASSIGNMENT,
+
+        /// The change requires a higher feature level than the cluster has.
+        FEATURE_LEVEL_TOO_LOW,
+
+        /// A registered broker does not support the requested feature level.
+        UPGRADE_INCOMPLETE,
+
+        /// The registering node was decommissioned.
+        NODE_DECOMMISSIONED,
+
         /// The controller cannot process the command now, for example because too many are queued.
         /// The caller should retry later.
         BUSY

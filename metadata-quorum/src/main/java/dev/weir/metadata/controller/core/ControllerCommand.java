@@ -36,6 +36,9 @@ public sealed interface ControllerCommand {
                     ReportFileConfigs _,
                     ReportFaultyReplicas _,
                     DeleteRecords _,
+                    AlterReassignments _,
+                    ChangeMembership _,
+                    FinalizeUpgrade _,
                     ReportFailedDirectory _ ->
                     true;
             case CreateTopic create -> create.validateOnly();
@@ -359,6 +362,51 @@ public sealed interface ControllerCommand {
     /// [CommandResult.Done].
     record ReportFailedDirectory(int nodeId, UUID incarnation, UUID directoryId)
             implements ControllerCommand {}
+
+    /// Atomically sets the target replicas of partitions, replacing any previous targets. The
+    /// result is [CommandResult.Done]. The controller then performs the reassignments on its own.
+    ///
+    /// @param targets the node ids for each partition, the preferred leader first; at most
+    ///   [#MAX_PARTITIONS] entries. An empty list cancels the partition's reassignment, if it has
+    ///   one.
+    /// @param validateOnly whether to validate the command without changing anything
+    record AlterReassignments(
+            SortedMap<TopicIdPartition, List<Integer>> targets, boolean validateOnly)
+            implements ControllerCommand {
+
+        /// The maximum number of partitions in one command, which must fit in one metadata batch.
+        public static final int MAX_PARTITIONS = 1_000;
+    }
+
+    /// Changes the [dev.weir.metadata.record.BrokerMembership] of a broker. The result is
+    /// [CommandResult.Done].
+    ///
+    /// @param validateOnly whether to validate the command without changing anything
+    record ChangeMembership(int nodeId, MembershipChange change, boolean validateOnly)
+            implements ControllerCommand {}
+
+    /// A step in a broker's membership. A step that was already taken succeeds without a change.
+    enum MembershipChange {
+        /// Records that a joining broker has been assigned its share of the replicas.
+        FINISH_JOIN,
+
+        /// Stops assigning replicas and leaderships to the broker. Rejected if too few brokers
+        /// would remain. The caller must reassign the broker's replicas.
+        START_DECOMMISSION,
+
+        /// Makes a broker that is leaving, but still registered, active again.
+        CANCEL_DECOMMISSION,
+
+        /// Records that the broker can be switched off. Rejected while it has replicas. The caller
+        /// must first remove it from the quorum's voters.
+        FINISH_DECOMMISSION
+    }
+
+    /// Irreversibly raises the cluster's feature level. The result is [CommandResult.Done].
+    /// Rejected unless every registered broker supports the level, including those that are down.
+    ///
+    /// @param validateOnly whether to validate the command without changing anything
+    record FinalizeUpgrade(int level, boolean validateOnly) implements ControllerCommand {}
 
     /// A change to the set of quorum voters. It is executed as a Raft configuration change rather
     /// than with metadata records, so it never reaches the controller core. The result is

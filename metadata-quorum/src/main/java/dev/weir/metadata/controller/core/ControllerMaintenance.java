@@ -14,7 +14,8 @@ import java.util.List;
 import java.util.SortedSet;
 
 /// Computes the metadata changes that the controller makes without a command: fencing and unfencing
-/// brokers, and the leader and ISR changes that follow.
+/// brokers, the leader and ISR changes that follow, the removal of decommissioned brokers, and more
+/// replicas for internal topics.
 ///
 /// Each call returns at most one batch, and the controller repeats the call until no work remains.
 /// The work can resume after any batch, so a controller failover in between is safe.
@@ -43,7 +44,7 @@ final class ControllerMaintenance {
         if (!context.image().features().containsKey(FeatureLevelSet.WEIR_VERSION)) {
             records.add(
                     new FeatureLevelSet(
-                            FeatureLevelSet.WEIR_VERSION, FeatureLevelSet.WEIR_VERSION_LEVEL));
+                            FeatureLevelSet.WEIR_VERSION, FeatureLevelSet.MAX_WEIR_VERSION_LEVEL));
         }
         for (var broker : context.image().brokers().all()) {
             var number = broker.registration().registrationNumber();
@@ -72,6 +73,12 @@ final class ControllerMaintenance {
                                 state, PartitionTransitions.withoutRecovering(state));
                 records.add(PartitionChanged.to(id.topicId(), id.partition(), next));
             }
+        }
+        if (records.isEmpty()) {
+            records.addAll(UnregisterBrokerDecider.removeDecommissioned(context));
+        }
+        if (records.isEmpty()) {
+            records.addAll(InternalTopicReplication.nextBatch(context));
         }
         return records;
     }

@@ -38,13 +38,11 @@ record DecisionContext(
                 next, connectedBrokers, unfitBrokers, logEnds, faults, settings, configValidator);
     }
 
-    /// Returns the brokers that can receive new replicas: those with a working log directory,
-    /// active brokers first. Fenced brokers are included because replicas are never reassigned
-    /// automatically, so a topic created during an outage would otherwise have too few replicas
-    /// permanently.
+    /// Returns the brokers that can receive new replicas: active brokers first. Fenced brokers are
+    /// included because a topic created during an outage would otherwise have too few replicas
+    /// until an operator raises its replication factor.
     List<BrokerState> usableBrokers() {
-        return image.brokers().all().stream()
-                .filter(BrokerState::hasUsableDirectory)
+        return image.brokers().assignable().stream()
                 .sorted(Comparator.comparing(broker -> !isActive(broker)))
                 .toList();
     }
@@ -106,12 +104,13 @@ record DecisionContext(
         return connectedBrokers.contains(nodeId) && !isUnavailable(id, partition, nodeId);
     }
 
-    /// Returns whether a live node is a suitable leader: it is not shutting down, unfit or drained,
-    /// and its replica has no fault.
+    /// Returns whether a live node is a suitable leader: it is not shutting down, unfit, drained or
+    /// leaving the cluster, and its replica has no fault.
     boolean isFitToLead(TopicIdPartition id, int nodeId) {
         return fault(id, nodeId).isEmpty()
                 && !unfitBrokers.contains(nodeId)
                 && !LeaderBalanceConfig.isDrained(image.configs(), nodeId)
+                && !image.brokers().membership(nodeId).isLeaving()
                 && image.brokers()
                         .broker(nodeId)
                         .map(broker -> !broker.isShuttingDown())
@@ -126,6 +125,6 @@ record DecisionContext(
     /// Returns the minimum ISR size that the partition needs for `acks=all`.
     int minInsyncReplicas(UUID topicId, PartitionState partition) {
         return TopicReplicationConfig.minInsyncReplicas(
-                image.configs(), topicId, partition.replicas().size());
+                image.configs(), topicId, partition.replicationFactor());
     }
 }

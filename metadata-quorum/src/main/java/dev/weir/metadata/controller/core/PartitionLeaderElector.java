@@ -196,8 +196,7 @@ final class PartitionLeaderElector {
     }
 
     /// Returns the first node in replica order that is fit to lead, or the first node if none is.
-    private static int bestCandidate(
-            TopicIdPartition id, List<Integer> live, DecisionContext context) {
+    static int bestCandidate(TopicIdPartition id, List<Integer> live, DecisionContext context) {
         return live.stream()
                 .filter(node -> context.isFitToLead(id, node))
                 .findFirst()

@@ -3,9 +3,11 @@ package dev.weir.metadata.controller.core;
 
 import dev.weir.metadata.record.PartitionState;
 
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.UUID;
 
 /// Pure functions that change the leader, ISR and ELR of a [PartitionState] while preserving its
 /// invariants.
@@ -90,34 +92,38 @@ final class PartitionTransitions {
     /// Marks the current leader epoch as unclean: its leader may lack records committed in earlier
     /// epochs.
     private static PartitionState markEpochUnclean(PartitionState state) {
-        return new PartitionState(
-                state.replicas(),
-                state.directories(),
-                state.isr(),
-                state.elr(),
-                state.recovering(),
-                state.leader(),
-                state.leaderEpoch(),
-                state.partitionEpoch(),
-                state.fsyncUnproven(),
-                state.leaderEpoch(),
-                state.deleted());
+        return state.toBuilder().uncleanEpoch(state.leaderEpoch()).build();
     }
 
     /// Sets or clears the leader and raises the leader epoch.
     static PartitionState withLeader(PartitionState before, OptionalInt leader) {
-        return new PartitionState(
-                before.replicas(),
-                before.directories(),
-                before.isr(),
-                before.elr(),
-                before.recovering(),
-                leader,
-                before.leaderEpoch() + 1,
-                before.partitionEpoch(),
-                before.fsyncUnproven(),
-                before.uncleanEpoch(),
-                before.deleted());
+        return before.toBuilder().leader(leader).leaderEpoch(before.leaderEpoch() + 1).build();
+    }
+
+    /// Appends a replica, which starts outside the ISR.
+    static PartitionState withAddedReplica(PartitionState before, int nodeId, UUID directoryId) {
+        var replicas = new ArrayList<>(before.replicas());
+        var directories = new ArrayList<>(before.directories());
+        replicas.add(nodeId);
+        directories.add(directoryId);
+        return before.toBuilder().replicas(replicas, directories).build();
+    }
+
+    /// Removes the replicas that are not in `kept` from all lists, and puts the lists in the order
+    /// of `kept`. A removed leader is cleared; the caller must then elect another.
+    ///
+    /// @param replicationFactor the replication factor afterwards
+    static PartitionState withOnlyReplicas(
+            PartitionState before, List<Integer> kept, int replicationFactor) {
+        var leads = before.leader().isPresent() && kept.contains(before.leader().getAsInt());
+        return before.toBuilder()
+                .replicas(kept, kept.stream().map(before::directoryOf).toList())
+                .replicationFactor(replicationFactor)
+                .isr(kept.stream().filter(before.isr()::contains).toList())
+                .elr(kept.stream().filter(before.elr()::contains).toList())
+                .recovering(kept.stream().filter(before.recovering()::contains).toList())
+                .leader(leads ? before.leader() : OptionalInt.empty())
+                .build();
     }
 
     /// Clears the ELR.
@@ -133,35 +139,17 @@ final class PartitionTransitions {
     /// Sets `fsyncUnproven`, which is true from a change to `durability=fsync` until the leader
     /// confirms that all members have flushed.
     static PartitionState withFsyncUnproven(PartitionState before, boolean fsyncUnproven) {
-        return new PartitionState(
-                before.replicas(),
-                before.directories(),
-                before.isr(),
-                before.elr(),
-                before.recovering(),
-                before.leader(),
-                before.leaderEpoch(),
-                before.partitionEpoch(),
-                fsyncUnproven,
-                before.uncleanEpoch(),
-                before.deleted());
+        return before.toBuilder().fsyncUnproven(fsyncUnproven).build();
     }
 
     /// Returns `after` as a single change to `before`: the partition epoch rises by one and the
     /// leader epoch by at most one.
     static PartitionState asSingleChange(PartitionState before, PartitionState after) {
-        return new PartitionState(
-                after.replicas(),
-                after.directories(),
-                after.isr(),
-                after.elr(),
-                after.recovering(),
-                after.leader(),
-                Math.min(after.leaderEpoch(), before.leaderEpoch() + 1),
-                before.partitionEpoch() + 1,
-                after.fsyncUnproven(),
-                Math.min(after.uncleanEpoch(), before.leaderEpoch() + 1),
-                after.deleted());
+        return after.toBuilder()
+                .leaderEpoch(Math.min(after.leaderEpoch(), before.leaderEpoch() + 1))
+                .partitionEpoch(before.partitionEpoch() + 1)
+                .uncleanEpoch(Math.min(after.uncleanEpoch(), before.leaderEpoch() + 1))
+                .build();
     }
 
     /// Returns `nodes` sorted in the order of the partition's replica list.
@@ -171,18 +159,7 @@ final class PartitionTransitions {
 
     /// Clears the leader without raising the leader epoch, so that it can be removed from the ISR.
     private static PartitionState withoutLeader(PartitionState before) {
-        return new PartitionState(
-                before.replicas(),
-                before.directories(),
-                before.isr(),
-                before.elr(),
-                before.recovering(),
-                OptionalInt.empty(),
-                before.leaderEpoch(),
-                before.partitionEpoch(),
-                before.fsyncUnproven(),
-                before.uncleanEpoch(),
-                before.deleted());
+        return before.toBuilder().leader(OptionalInt.empty()).build();
     }
 
     /// Replaces the member lists. Clears the leader if it is not in the new ISR; the caller must
@@ -190,18 +167,12 @@ final class PartitionTransitions {
     private static PartitionState withMembers(
             PartitionState before, List<Integer> isr, List<Integer> elr, List<Integer> recovering) {
         var leads = before.leader().isPresent() && isr.contains(before.leader().getAsInt());
-        return new PartitionState(
-                before.replicas(),
-                before.directories(),
-                isr,
-                elr,
-                recovering,
-                leads ? before.leader() : OptionalInt.empty(),
-                before.leaderEpoch(),
-                before.partitionEpoch(),
-                before.fsyncUnproven(),
-                before.uncleanEpoch(),
-                before.deleted());
+        return before.toBuilder()
+                .isr(isr)
+                .elr(elr)
+                .recovering(recovering)
+                .leader(leads ? before.leader() : OptionalInt.empty())
+                .build();
     }
 
     private static List<Integer> minus(List<Integer> nodes, int nodeId) {

@@ -18,7 +18,7 @@ import java.util.TreeSet;
 ///
 /// A broker regains its leaderships once other brokers lead more than a configured percentage of
 /// the partitions for which it is preferred. Brokers that are unfit, shutting down or drained are
-/// skipped. Owned by the controller.
+/// skipped, and so are partitions that are being reassigned. Owned by the controller.
 final class PreferredLeaderBalancer {
 
     private long lastCheckMs;
@@ -53,6 +53,7 @@ final class PreferredLeaderBalancer {
             for (var partition = 0; partition < topic.partitions().size(); partition++) {
                 var state = topic.partitions().get(partition);
                 if (records.size() < ControllerMaintenance.MAX_RECORDS
+                        && !state.isReassigning()
                         && imbalanced.contains(state.replicas().getFirst())) {
                     var topicId = topic.topicId();
                     var index = partition;

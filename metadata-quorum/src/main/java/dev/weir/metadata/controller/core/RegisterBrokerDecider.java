@@ -11,7 +11,6 @@ import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.DirectoryFailed;
 import dev.weir.metadata.record.DirectoryRestored;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionState;
@@ -71,11 +70,7 @@ final class RegisterBrokerDecider {
     }
 
     static ControllerDecision decide(RegisterBroker command, DecisionContext context) {
-        var level =
-                context.image()
-                        .features()
-                        .getOrDefault(
-                                FeatureLevelSet.WEIR_VERSION, FeatureLevelSet.WEIR_VERSION_LEVEL);
+        var level = context.image().featureLevel();
         if (level < command.weirVersionMin() || level > command.weirVersionMax()) {
             return ControllerDecision.reject(
                     Code.UNSUPPORTED_VERSION,
@@ -85,6 +80,11 @@ final class RegisterBrokerDecider {
                             + command.weirVersionMin()
                             + " to "
                             + command.weirVersionMax());
+        }
+        var decommissioned =
+                MembershipDecider.rejectIfDecommissioned(command, context.image().brokers());
+        if (decommissioned.isPresent()) {
+            return decommissioned.get();
         }
         var conflictingOwner = otherOwner(command, context);
         if (conflictingOwner.isPresent()) {
@@ -112,18 +112,19 @@ final class RegisterBrokerDecider {
     private static ControllerDecision register(RegisterBroker command, DecisionContext context) {
         var number = context.image().brokers().lastRegistrationNumber() + 1;
         var records = new ArrayList<MetadataRecord>();
-        records.add(
-                new BrokerRegistered(
-                        new BrokerRegistration(
-                                command.nodeId(),
-                                command.incarnation(),
-                                number,
-                                command.clientEndpoint(),
-                                command.internalEndpoint(),
-                                command.rack(),
-                                command.directories(),
-                                command.weirVersionMin(),
-                                command.weirVersionMax())));
+        var registration =
+                new BrokerRegistration(
+                        command.nodeId(),
+                        command.incarnation(),
+                        number,
+                        command.clientEndpoint(),
+                        command.internalEndpoint(),
+                        command.rack(),
+                        command.directories(),
+                        command.weirVersionMin(),
+                        command.weirVersionMax());
+        records.add(new BrokerRegistered(registration));
+        records.addAll(MembershipDecider.onRegistered(registration, context.image()));
         records.addAll(directoryChanges(command, context));
         var unproven = unprovenDirectories(command, context);
         var possiblyIncomplete = possiblyIncompleteDirectories(command, unproven, context);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.common.DeletionBoundary;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionState;
@@ -10,7 +9,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -78,17 +76,10 @@ final class ReplicaPlacer {
                 .forEach(chosen::add);
         var nodes = chosen.stream().map(BrokerState::nodeId).toList();
         var state =
-                new PartitionState(
-                        nodes,
-                        chosen.stream().map(this::leastUsedDirectory).toList(),
-                        nodes.subList(0, Math.min(active.size(), nodes.size())),
-                        List.of(),
-                        List.of(),
-                        OptionalInt.of(nodes.getFirst()),
-                        0,
-                        0,
-                        false,
-                        DeletionBoundary.NONE);
+                PartitionState.builder(
+                                nodes, chosen.stream().map(this::leastUsedDirectory).toList())
+                        .isr(nodes.subList(0, Math.min(active.size(), nodes.size())))
+                        .build();
         count(state);
         count(state, topicReplicas, topicLeaderships);
         return state;
@@ -98,9 +89,32 @@ final class ReplicaPlacer {
     private List<BrokerState> choose(List<BrokerState> from, int count) {
         var candidates = new ArrayList<>(from);
         candidates.sort(leastLoaded(topicLeaderships, leaderships, topicReplicas, replicas));
-        var leader = candidates.removeFirst();
-        var chosen = new ArrayList<>(List.of(leader));
-        var racks = new TreeSet<>(List.of(rackOf(leader)));
+        return addFollowers(List.of(candidates.getFirst()), from, count);
+    }
+
+    /// Returns the node ids of `existing`, followed by those of further brokers, and counts the
+    /// further ones as placed.
+    ///
+    /// @param replicationFactor the length of the result; there must be enough usable brokers
+    List<Integer> extend(List<BrokerState> existing, int replicationFactor) {
+        var nodes =
+                addFollowers(existing, brokers, replicationFactor).stream()
+                        .map(BrokerState::nodeId)
+                        .toList();
+        for (var node : nodes.subList(existing.size(), nodes.size())) {
+            replicas.merge(node, 1, Integer::sum);
+            topicReplicas.merge(node, 1, Integer::sum);
+        }
+        return nodes;
+    }
+
+    /// Returns a mutable list of `count` brokers that starts with `first`.
+    private List<BrokerState> addFollowers(
+            List<BrokerState> first, List<BrokerState> from, int count) {
+        var chosen = new ArrayList<>(first);
+        var racks = new TreeSet<>(first.stream().map(ReplicaPlacer::rackOf).toList());
+        var candidates = new ArrayList<>(from);
+        candidates.removeAll(first);
         candidates.sort(leastLoaded(topicReplicas, replicas, leaderships));
         while (chosen.size() < count) {
             var next =
@@ -142,6 +156,13 @@ final class ReplicaPlacer {
                 .orElse(broker.registration().directories().getFirst());
     }
 
+    /// Chooses the log directory for one more replica on a broker, and counts that replica.
+    UUID assignDirectory(BrokerState broker) {
+        var directory = leastUsedDirectory(broker);
+        directoryReplicas.merge(directory, 1, Integer::sum);
+        return directory;
+    }
+
     /// Adds a partition to the cluster-wide load counts.
     void count(PartitionState partition) {
         partition.directories().forEach(d -> directoryReplicas.merge(d, 1, Integer::sum));
@@ -152,8 +173,10 @@ final class ReplicaPlacer {
             PartitionState partition,
             Map<Integer, Integer> replicas,
             Map<Integer, Integer> leaderships) {
-        partition.replicas().forEach(node -> replicas.merge(node, 1, Integer::sum));
-        leaderships.merge(partition.replicas().getFirst(), 1, Integer::sum);
+        // Count a reassignment as complete, or its target nodes would appear emptier than they will
+        // be.
+        partition.finalReplicas().forEach(node -> replicas.merge(node, 1, Integer::sum));
+        leaderships.merge(partition.finalReplicas().getFirst(), 1, Integer::sum);
     }
 
     /// Returns the broker's failure domain. A broker without a rack forms its own.

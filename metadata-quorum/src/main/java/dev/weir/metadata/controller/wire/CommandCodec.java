@@ -27,12 +27,14 @@ import dev.weir.metadata.controller.core.ReplicaFault;
 import dev.weir.metadata.record.RecordsDeleted;
 import dev.weir.metadata.v1.AlterPartition;
 import dev.weir.metadata.v1.BrokerProcess;
+import dev.weir.metadata.v1.ChangeMembership;
 import dev.weir.metadata.v1.Command;
 import dev.weir.metadata.v1.ConfirmFsync;
 import dev.weir.metadata.v1.DeleteRecords;
 import dev.weir.metadata.v1.DirectoryRef;
 import dev.weir.metadata.v1.ElectLeaders;
 import dev.weir.metadata.v1.FaultyReplica;
+import dev.weir.metadata.v1.FinalizeUpgrade;
 import dev.weir.metadata.v1.LogEnd;
 import dev.weir.metadata.v1.RegisterBroker;
 import dev.weir.metadata.v1.ReportFailedDirectory;
@@ -121,6 +123,19 @@ public final class CommandCodec {
                             ReportFailedDirectory.newBuilder()
                                     .setBroker(process(node, process))
                                     .setDirectoryId(bytes(directory)));
+            case ControllerCommand.AlterReassignments c ->
+                    message.setAlterReassignments(TopicCommandCodec.reassignments(c));
+            case ControllerCommand.ChangeMembership(var node, var change, var validateOnly) ->
+                    message.setChangeMembership(
+                            ChangeMembership.newBuilder()
+                                    .setNodeId(node)
+                                    .setChange(change.name())
+                                    .setValidateOnly(validateOnly));
+            case ControllerCommand.FinalizeUpgrade(var level, var validateOnly) ->
+                    message.setFinalizeUpgrade(
+                            FinalizeUpgrade.newBuilder()
+                                    .setLevel(level)
+                                    .setValidateOnly(validateOnly));
             case ControllerCommand.AddVoter(var voter) -> message.setAddVoter(proto(voter));
             case ControllerCommand.RemoveVoter(var node, var directory) ->
                     message.setRemoveVoter(
@@ -172,6 +187,13 @@ public final class CommandCodec {
                             nodeId(message.getReportFailedDirectory().getBroker()),
                             incarnation(message.getReportFailedDirectory().getBroker()),
                             id(message.getReportFailedDirectory().getDirectoryId()));
+            case ALTER_REASSIGNMENTS ->
+                    TopicCommandCodec.reassignments(message.getAlterReassignments());
+            case CHANGE_MEMBERSHIP -> membership(message.getChangeMembership());
+            case FINALIZE_UPGRADE ->
+                    new ControllerCommand.FinalizeUpgrade(
+                            message.getFinalizeUpgrade().getLevel(),
+                            message.getFinalizeUpgrade().getValidateOnly());
             case ADD_VOTER ->
                     new ControllerCommand.AddVoter(
                             MetadataProtoConverter.voter(message.getAddVoter()));
@@ -181,6 +203,13 @@ public final class CommandCodec {
                             id(message.getRemoveVoter().getDirectoryId()));
             case COMMAND_NOT_SET -> throw new IllegalArgumentException("the command is empty");
         };
+    }
+
+    private static ControllerCommand membership(ChangeMembership message) {
+        return new ControllerCommand.ChangeMembership(
+                node(message.getNodeId()),
+                parseEnum(ControllerCommand.MembershipChange.class, message.getChange()),
+                message.getValidateOnly());
     }
 
     private static BrokerProcess process(int nodeId, UUID incarnation) {

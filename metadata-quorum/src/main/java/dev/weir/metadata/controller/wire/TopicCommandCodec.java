@@ -5,10 +5,12 @@ import static dev.weir.metadata.codec.MetadataProtoConverter.bytes;
 import static dev.weir.metadata.codec.MetadataProtoConverter.id;
 import static dev.weir.metadata.codec.MetadataProtoConverter.proto;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.codec.MetadataProtoConverter;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerCommand.ConfigTarget;
 import dev.weir.metadata.v1.AlterConfigs;
+import dev.weir.metadata.v1.AlterReassignments;
 import dev.weir.metadata.v1.AlterTopic;
 import dev.weir.metadata.v1.ConfigChange;
 import dev.weir.metadata.v1.CreateTopic;
@@ -112,6 +114,27 @@ final class TopicCommandCodec {
                 };
         return new ControllerCommand.AlterConfigs(
                 target, changes(message.getChangesList()), message.getValidateOnly());
+    }
+
+    static AlterReassignments reassignments(ControllerCommand.AlterReassignments command) {
+        var message = AlterReassignments.newBuilder().setValidateOnly(command.validateOnly());
+        command.targets()
+                .forEach(
+                        (partition, replicas) ->
+                                message.addTargetsBuilder()
+                                        .setPartition(proto(partition))
+                                        .addAllReplicas(replicas));
+        return message.build();
+    }
+
+    static ControllerCommand reassignments(AlterReassignments message) {
+        var targets = new TreeMap<TopicIdPartition, List<Integer>>();
+        for (var target : message.getTargetsList()) {
+            targets.put(
+                    MetadataProtoConverter.partition(target.getPartition()),
+                    List.copyOf(target.getReplicasList()));
+        }
+        return new ControllerCommand.AlterReassignments(targets, message.getValidateOnly());
     }
 
     static ReportFileConfigs fileConfigs(ControllerCommand.ReportFileConfigs command) {

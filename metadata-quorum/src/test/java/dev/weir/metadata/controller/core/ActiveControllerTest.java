@@ -66,7 +66,8 @@ class ActiveControllerTest {
     @Test
     void firstActivationSetsFeatureLevel() {
         assertThat(ControllerHarness.active().image.features())
-                .containsEntry(FeatureLevelSet.WEIR_VERSION, 1);
+                .containsEntry(
+                        FeatureLevelSet.WEIR_VERSION, FeatureLevelSet.MAX_WEIR_VERSION_LEVEL);
     }
 
     @Test

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.config.ConfigKeys;
@@ -53,7 +52,9 @@ final class ControllerFixtures {
 
     static ClusterImage live(int count, RackAssignment racks) {
         var records = new ArrayList<MetadataRecord>();
-        records.add(new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, 1));
+        records.add(
+                new FeatureLevelSet(
+                        FeatureLevelSet.WEIR_VERSION, FeatureLevelSet.MAX_WEIR_VERSION_LEVEL));
         for (var nodeId = 1; nodeId <= count; nodeId++) {
             records.add(new BrokerRegistered(registration(nodeId, nodeId, racks.of(nodeId))));
             records.add(new BrokerUnfenced(nodeId, nodeId));
@@ -71,7 +72,7 @@ final class ControllerFixtures {
                 rack,
                 List.of(directory(nodeId)),
                 1,
-                1);
+                FeatureLevelSet.MAX_WEIR_VERSION_LEVEL);
     }
 
     /// Returns `image` with an added topic whose only partition has `state`.
@@ -98,17 +99,15 @@ final class ControllerFixtures {
             List<Integer> recovering,
             OptionalInt leader) {
         var nodes = IntStream.rangeClosed(1, replicas).boxed().toList();
-        return new PartitionState(
-                nodes,
-                nodes.stream().map(ControllerFixtures::directory).toList(),
-                isr,
-                elr,
-                recovering,
-                leader,
-                5,
-                8,
-                false,
-                DeletionBoundary.NONE);
+        return PartitionState.builder(
+                        nodes, nodes.stream().map(ControllerFixtures::directory).toList())
+                .isr(isr)
+                .elr(elr)
+                .recovering(recovering)
+                .leader(leader)
+                .leaderEpoch(5)
+                .partitionEpoch(8)
+                .build();
     }
 
     /// Returns a context in which exactly the brokers in `connected` have a heartbeat stream.
@@ -152,7 +151,7 @@ final class ControllerFixtures {
                 Optional.empty(),
                 List.of(directories),
                 1,
-                1,
+                FeatureLevelSet.MAX_WEIR_VERSION_LEVEL,
                 isSameBoot,
                 List.of());
     }

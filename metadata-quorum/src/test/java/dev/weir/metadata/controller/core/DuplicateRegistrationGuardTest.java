@@ -13,6 +13,7 @@ import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.ControllerCommand.RegisterBroker;
 import dev.weir.metadata.controller.core.ControllerEffect.Identify;
 import dev.weir.metadata.controller.core.ControllerEffect.RegistrationRejected;
+import dev.weir.metadata.record.FeatureLevelSet;
 
 import org.junit.jupiter.api.Test;
 
@@ -221,7 +222,7 @@ class DuplicateRegistrationGuardTest {
                 Optional.empty(),
                 List.of(directory),
                 1,
-                1,
+                FeatureLevelSet.MAX_WEIR_VERSION_LEVEL,
                 true,
                 List.of());
     }

@@ -13,7 +13,6 @@ import static dev.weir.metadata.controller.core.ControllerFixtures.withPartition
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.DeletionBoundary;
 import dev.weir.metadata.codec.MetadataBatchCodec;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.config.ConfigKeys;
@@ -23,6 +22,7 @@ import dev.weir.metadata.controller.core.CommandResult.Registered;
 import dev.weir.metadata.controller.core.ControllerCommand.RegisterBroker;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.ConfigSet;
+import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
@@ -33,7 +33,6 @@ import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalInt;
 import java.util.UUID;
 
 /// Tests the validation of broker registrations and their effect on the broker's partitions.
@@ -107,8 +106,8 @@ class RegisterBrokerDeciderTest {
                         base.internalEndpoint(),
                         base.rack(),
                         base.directories(),
-                        2,
-                        3,
+                        FeatureLevelSet.MAX_WEIR_VERSION_LEVEL + 1,
+                        FeatureLevelSet.MAX_WEIR_VERSION_LEVEL + 2,
                         true,
                         List.of());
 
@@ -235,17 +234,14 @@ class RegisterBrokerDeciderTest {
                     new PartitionCreated(
                             topicId,
                             0,
-                            new PartitionState(
-                                    List.of(1, 2, 3),
-                                    List.of(directory(1), directory(2), directory(3)),
-                                    List.of(1, 2),
-                                    List.of(3),
-                                    List.of(),
-                                    OptionalInt.of(1),
-                                    1 << 20,
-                                    1 << 20,
-                                    false,
-                                    DeletionBoundary.NONE)));
+                            PartitionState.builder(
+                                            List.of(1, 2, 3),
+                                            List.of(directory(1), directory(2), directory(3)))
+                                    .isr(List.of(1, 2))
+                                    .elr(List.of(3))
+                                    .leaderEpoch(1 << 20)
+                                    .partitionEpoch(1 << 20)
+                                    .build()));
         }
         var image = ControllerFixtures.live(3).with(records);
 

@@ -129,18 +129,17 @@ final class RandomValueGenerator {
         var ids = List.of(4, 1, 9, 7);
         var directories = ids.stream().map(_ -> (UUID) value(UUID.class)).toList();
         var leaderEpoch = random.nextInt(100);
-        return new PartitionState(
-                ids,
-                directories,
-                List.of(4, 1),
-                List.of(9),
-                List.of(7),
-                random.nextBoolean() ? OptionalInt.of(1) : OptionalInt.empty(),
-                leaderEpoch,
-                random.nextInt(100),
-                random.nextBoolean(),
-                random.nextInt(leaderEpoch + 1),
-                (DeletionBoundary) value(DeletionBoundary.class));
+        return PartitionState.builder(ids, directories)
+                .isr(List.of(4, 1))
+                .elr(List.of(9))
+                .recovering(List.of(7))
+                .leader(random.nextBoolean() ? OptionalInt.of(1) : OptionalInt.empty())
+                .leaderEpoch(leaderEpoch)
+                .partitionEpoch(random.nextInt(100))
+                .fsyncUnproven(random.nextBoolean())
+                .uncleanEpoch(random.nextInt(leaderEpoch + 1))
+                .deleted((DeletionBoundary) value(DeletionBoundary.class))
+                .build();
     }
 
     private <T> T any(List<T> values) {

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.controller.core;
+
+import dev.weir.metadata.image.ClusterImage;
+
+import java.util.Optional;
+
+/// Rejects changes that need a higher feature level than the cluster has.
+public final class FeatureGate {
+
+    private FeatureGate() {}
+
+    /// Returns a rejection if the cluster's feature level is below `level`.
+    ///
+    /// @param feature the subject of the message, such as "partition reassignment"
+    public static Optional<CommandRejection> require(
+            ClusterImage image, int level, String feature) {
+        return image.featureLevel() >= level
+                ? Optional.empty()
+                : Optional.of(
+                        new CommandRejection(
+                                CommandRejection.Code.FEATURE_LEVEL_TOO_LOW,
+                                "%s needs feature level %d, but the cluster is at level %d; upgrade all nodes and run 'weir cluster upgrade --finalize'"
+                                        .formatted(feature, level, image.featureLevel())));
+    }
+}

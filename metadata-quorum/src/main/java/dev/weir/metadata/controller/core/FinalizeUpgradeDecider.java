@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.controller.core;
+
+import dev.weir.metadata.controller.core.CommandRejection.Code;
+import dev.weir.metadata.controller.core.ControllerCommand.FinalizeUpgrade;
+import dev.weir.metadata.record.FeatureLevelSet;
+import dev.weir.metadata.record.MetadataRecord;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/// Handles [FinalizeUpgrade]: raises the feature level if all brokers support it. Brokers that are
+/// down count too, because they read the metadata when they return.
+final class FinalizeUpgradeDecider {
+
+    private FinalizeUpgradeDecider() {}
+
+    static ControllerDecision decide(FinalizeUpgrade command, DecisionContext context) {
+        var image = context.image();
+        int level = command.level();
+        if (level == image.featureLevel()) {
+            return ControllerDecision.accept(new CommandResult.Done());
+        }
+        if (level < image.featureLevel() || level > FeatureLevelSet.MAX_WEIR_VERSION_LEVEL) {
+            return ControllerDecision.reject(
+                    Code.UNSUPPORTED_VERSION,
+                    "cannot set feature level %d: the level is %d and cannot be lowered, and the controller supports at most %d"
+                            .formatted(
+                                    level,
+                                    image.featureLevel(),
+                                    FeatureLevelSet.MAX_WEIR_VERSION_LEVEL));
+        }
+        var outdated =
+                image.brokers().all().stream()
+                        .filter(broker -> broker.registration().weirVersionMax() < level)
+                        .map(
+                                broker ->
+                                        "node "
+                                                + broker.nodeId()
+                                                + (broker.isFenced() ? " (down)" : ""))
+                        .toList();
+        if (!outdated.isEmpty()) {
+            return ControllerDecision.reject(
+                    Code.UPGRADE_INCOMPLETE,
+                    "feature level %d is not supported by %s; start every node with the new version first"
+                            .formatted(level, String.join(", ", outdated)));
+        }
+        var records = new ArrayList<MetadataRecord>();
+        records.add(new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, level));
+        records.addAll(MembershipDecider.onFeatureLevelRaised(image, level));
+        return ControllerDecision.accept(
+                command.validateOnly() ? List.of() : records, new CommandResult.Done());
+    }
+}

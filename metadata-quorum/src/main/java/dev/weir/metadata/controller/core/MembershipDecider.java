@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.controller.core;
+
+import dev.weir.metadata.controller.core.CommandRejection.Code;
+import dev.weir.metadata.controller.core.ControllerCommand.ChangeMembership;
+import dev.weir.metadata.image.BrokersImage;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.BrokerMembership;
+import dev.weir.metadata.record.BrokerMembershipChanged;
+import dev.weir.metadata.record.BrokerRegistration;
+import dev.weir.metadata.record.FeatureLevelSet;
+import dev.weir.metadata.record.MetadataRecord;
+
+import java.util.List;
+import java.util.Optional;
+
+/// Decides the changes of [BrokerMembership]: those that [ChangeMembership] requests, and those
+/// that follow from a registration or an upgrade.
+final class MembershipDecider {
+
+    private static final ControllerDecision UNCHANGED =
+            ControllerDecision.accept(new CommandResult.Done());
+
+    private MembershipDecider() {}
+
+    static ControllerDecision decide(ChangeMembership command, DecisionContext context) {
+        var image = context.image();
+        int nodeId = command.nodeId();
+        var unsupported =
+                FeatureGate.require(image, FeatureLevelSet.REASSIGNMENT_LEVEL, "decommissioning");
+        if (unsupported.isPresent()) {
+            return new ControllerDecision.Reject(unsupported.get());
+        }
+        var current = image.brokers().membership(nodeId);
+        if (image.brokers().broker(nodeId).isEmpty()) {
+            var isRepeated =
+                    current == BrokerMembership.DECOMMISSIONED
+                            && command.change()
+                                    != ControllerCommand.MembershipChange.CANCEL_DECOMMISSION;
+            return isRepeated
+                    ? UNCHANGED
+                    : ControllerDecision.reject(
+                            Code.UNKNOWN_BROKER,
+                            "there is no node "
+                                    + nodeId
+                                    + "; 'weir cluster describe' lists the nodes");
+        }
+        return switch (command.change()) {
+            case FINISH_JOIN ->
+                    current == BrokerMembership.JOINING
+                            ? change(command, BrokerMembership.ACTIVE, image)
+                            : UNCHANGED;
+            case START_DECOMMISSION ->
+                    current.isLeaving() ? UNCHANGED : startDecommission(command, image);
+            case CANCEL_DECOMMISSION ->
+                    current.isLeaving()
+                            ? change(command, BrokerMembership.ACTIVE, image)
+                            : UNCHANGED;
+            case FINISH_DECOMMISSION ->
+                    current == BrokerMembership.DECOMMISSIONED
+                            ? UNCHANGED
+                            : finishDecommission(command, image);
+        };
+    }
+
+    private static ControllerDecision startDecommission(
+            ChangeMembership command, ClusterImage image) {
+        int nodeId = command.nodeId();
+        long remaining =
+                image.brokers().assignable().stream()
+                        .filter(broker -> broker.nodeId() != nodeId)
+                        .count();
+        if (remaining == 0) {
+            return ControllerDecision.reject(
+                    Code.INVALID_REPLICATION_FACTOR,
+                    "cannot decommission node "
+                            + nodeId
+                            + ", because no other node would remain; add a node first");
+        }
+        for (var topic : image.topics().all()) {
+            for (var state : topic.partitions()) {
+                int needed = state.finalReplicas().size();
+                if (needed > remaining) {
+                    return ControllerDecision.reject(
+                            Code.INVALID_REPLICATION_FACTOR,
+                            "cannot decommission node %d: the %d replicas of topic '%s' need %d nodes, but %d would remain; add a node first"
+                                    .formatted(nodeId, needed, topic.name(), needed, remaining));
+                }
+            }
+        }
+        return change(command, BrokerMembership.DECOMMISSIONING, image);
+    }
+
+    private static ControllerDecision finishDecommission(
+            ChangeMembership command, ClusterImage image) {
+        int nodeId = command.nodeId();
+        if (image.brokers().membership(nodeId) != BrokerMembership.DECOMMISSIONING) {
+            return ControllerDecision.reject(
+                    Code.BROKER_IN_USE,
+                    "the decommission of node "
+                            + nodeId
+                            + " was cancelled or has not started; run 'weir cluster decommission "
+                            + nodeId
+                            + "'");
+        }
+        return UnregisterBrokerDecider.rejectIfAssigned(nodeId, image)
+                .orElseGet(() -> change(command, BrokerMembership.DECOMMISSIONED, image));
+    }
+
+    private static ControllerDecision change(
+            ChangeMembership command, BrokerMembership next, ClusterImage image) {
+        var registration = image.brokers().broker(command.nodeId()).orElseThrow().registration();
+        return command.validateOnly()
+                ? UNCHANGED
+                : ControllerDecision.accept(
+                        List.of(BrokerMembershipChanged.of(registration, next)),
+                        new CommandResult.Done());
+    }
+
+    /// Rejects the registration of a decommissioned node that still has its old data directory.
+    /// Otherwise a restart by a service manager would add it to the cluster again.
+    static Optional<ControllerDecision> rejectIfDecommissioned(
+            ControllerCommand.RegisterBroker command, BrokersImage brokers) {
+        var latest = brokers.memberships().get(command.nodeId());
+        return latest != null
+                        && latest.membership() == BrokerMembership.DECOMMISSIONED
+                        && command.directories().contains(latest.directoryId())
+                ? Optional.of(
+                        ControllerDecision.reject(
+                                Code.NODE_DECOMMISSIONED,
+                                "node "
+                                        + command.nodeId()
+                                        + " was decommissioned; to add this machine to the cluster"
+                                        + " again, delete its data directory and run 'weir"
+                                        + " format'"))
+                : Optional.empty();
+    }
+
+    /// Returns the membership change for a registration: a new node joins, and so does a new node
+    /// with the id of a decommissioned one.
+    ///
+    /// @param image the metadata before the registration
+    static List<MetadataRecord> onRegistered(BrokerRegistration broker, ClusterImage image) {
+        var isReplacement =
+                image.brokers().membership(broker.nodeId()) == BrokerMembership.DECOMMISSIONED;
+        var isNew =
+                image.brokers().broker(broker.nodeId()).isEmpty()
+                        && image.topics().partitionCount() > 0
+                        && image.featureLevel() >= FeatureLevelSet.REASSIGNMENT_LEVEL;
+        return isReplacement || isNew
+                ? List.of(BrokerMembershipChanged.of(broker, BrokerMembership.JOINING))
+                : List.of();
+    }
+
+    /// Returns the membership change for a broker that is being unregistered. Only a decommission
+    /// is remembered.
+    static List<MetadataRecord> onUnregistered(BrokerRegistration broker, ClusterImage image) {
+        return switch (image.brokers().membership(broker.nodeId())) {
+            case ACTIVE, DECOMMISSIONED -> List.of();
+            case JOINING -> List.of(BrokerMembershipChanged.of(broker, BrokerMembership.ACTIVE));
+            case DECOMMISSIONING ->
+                    List.of(BrokerMembershipChanged.of(broker, BrokerMembership.DECOMMISSIONED));
+        };
+    }
+
+    /// Marks the empty brokers as joining when reassignment becomes available, because they could
+    /// not be filled before.
+    static List<MetadataRecord> onFeatureLevelRaised(ClusterImage image, int level) {
+        if (image.featureLevel() >= FeatureLevelSet.REASSIGNMENT_LEVEL
+                || level < FeatureLevelSet.REASSIGNMENT_LEVEL
+                || image.topics().partitionCount() == 0) {
+            return List.of();
+        }
+        return image.brokers().all().stream()
+                .filter(
+                        broker ->
+                                UnregisterBrokerDecider.assignedPartitions(broker.nodeId(), image)
+                                        == 0)
+                .<MetadataRecord>map(
+                        broker ->
+                                BrokerMembershipChanged.of(
+                                        broker.registration(), BrokerMembership.JOINING))
+                .toList();
+    }
+}

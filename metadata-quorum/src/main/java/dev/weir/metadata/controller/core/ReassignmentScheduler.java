@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.controller.core;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.record.MetadataRecord;
+import dev.weir.metadata.record.PartitionState;
+import dev.weir.metadata.record.ReplicasChanged;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.TreeMap;
+
+/// Moves partitions towards their target replicas (KIP-455, ADR 0030).
+///
+/// 1. The new replicas are appended to the replica list, for at most [#MAX_INCOMING_PER_NODE]
+///    partitions per receiving node at a time.
+/// 2. They catch up and join the ISR like any other follower.
+/// 3. One record then removes the other replicas, sets the replication factor and, if the leader
+///    was removed, elects a target replica.
+///
+/// The next step is a function of the metadata and the live brokers, so any controller continues
+/// where the previous one stopped. An instance computes one batch.
+final class ReassignmentScheduler {
+
+    /// The maximum number of new replicas that catch up on one node at a time. A low number
+    /// completes the first partitions early, which frees their old disk space.
+    static final int MAX_INCOMING_PER_NODE = 4;
+
+    private final DecisionContext context;
+
+    /// The number of new replicas that are catching up, by node id.
+    private final TreeMap<Integer, Integer> incoming = new TreeMap<>();
+
+    /// Created on first use, because it scans all partitions.
+    private @Nullable ReplicaPlacer placer;
+
+    private ReassignmentScheduler(DecisionContext context) {
+        this.context = context;
+    }
+
+    /// Returns the next batch of reassignment steps, or an empty list if all reassignments are
+    /// waiting.
+    static List<MetadataRecord> nextBatch(DecisionContext context) {
+        return new ReassignmentScheduler(context).schedule();
+    }
+
+    private List<MetadataRecord> schedule() {
+        var topics = context.image().topics();
+        topics.reassigning().forEach(id -> countIncoming(topics.partition(id).orElseThrow()));
+        var records = new ArrayList<MetadataRecord>();
+        for (var id : topics.reassigning()) {
+            if (records.size() >= ControllerCommand.AlterReassignments.MAX_PARTITIONS) {
+                break;
+            }
+            var state = topics.partition(id).orElseThrow();
+            var next = startIfPossible(id, advance(id, state, context));
+            if (!next.equals(state)) {
+                records.add(
+                        new ReplicasChanged(
+                                id.topicId(),
+                                id.partition(),
+                                PartitionTransitions.asSingleChange(state, next)));
+            }
+        }
+        return records;
+    }
+
+    /// A partition without a leader copies nothing, so it must not hold up the others.
+    private void countIncoming(PartitionState state) {
+        for (var node : state.addedReplicas()) {
+            if (state.leader().isPresent() && !state.isr().contains(node)) {
+                incoming.merge(node, 1, Integer::sum);
+            }
+        }
+    }
+
+    private PartitionState startIfPossible(TopicIdPartition id, PartitionState state) {
+        if (!state.isReassigning()
+                || !(stage(id, state, context) instanceof ReassignmentStage.Queued(var nodes))
+                || nodes.stream()
+                        .anyMatch(
+                                node -> incoming.getOrDefault(node, 0) >= MAX_INCOMING_PER_NODE)) {
+            return state;
+        }
+        if (placer == null) {
+            placer = new ReplicaPlacer(context.image(), List.of());
+        }
+        var next = state;
+        for (var node : nodes) {
+            var broker = context.image().brokers().broker(node).orElseThrow();
+            next =
+                    PartitionTransitions.withAddedReplica(
+                            next, node, placer.assignDirectory(broker));
+            incoming.merge(node, 1, Integer::sum);
+        }
+        return next;
+    }
+
+    /// Takes the steps that need no scheduling: removes the added replicas of a replaced target,
+    /// and completes the reassignment if it is ready. Does not raise the partition epoch.
+    static PartitionState advance(
+            TopicIdPartition id, PartitionState state, DecisionContext context) {
+        var next = withoutAbandonedReplicas(state);
+        if (stage(id, next, context) instanceof ReassignmentStage.Ready) {
+            next = complete(id, next, context);
+        }
+        // A later reassignment may add a removed node again. The new leader epoch keeps the leader
+        // from attributing the progress of the deleted log to the new one.
+        var removesReplicas = next.replicas().size() < state.replicas().size();
+        return removesReplicas && next.leaderEpoch() == state.leaderEpoch()
+                ? PartitionTransitions.withLeader(next, next.leader())
+                : next;
+    }
+
+    /// Returns whether elections rely on the replica to have all committed records.
+    static boolean mayHaveCommittedRecords(PartitionState state, int nodeId) {
+        return state.isr().contains(nodeId)
+                || state.elr().contains(nodeId)
+                || state.recovering().contains(nodeId);
+    }
+
+    private static PartitionState withoutAbandonedReplicas(PartitionState state) {
+        var abandoned =
+                state.addedReplicas().stream()
+                        .filter(node -> !state.targetReplicas().contains(node))
+                        .filter(node -> !mayHaveCommittedRecords(state, node))
+                        .toList();
+        if (abandoned.isEmpty()) {
+            return state;
+        }
+        var kept = state.replicas().stream().filter(node -> !abandoned.contains(node)).toList();
+        return PartitionTransitions.withOnlyReplicas(state, kept, state.replicationFactor());
+    }
+
+    private static PartitionState complete(
+            TopicIdPartition id, PartitionState state, DecisionContext context) {
+        var target = state.targetReplicas();
+        var next =
+                PartitionTransitions.withOnlyReplicas(state, target, target.size()).toBuilder()
+                        .targetReplicas(List.of())
+                        .build();
+        if (next.isr().size() >= context.minInsyncReplicas(id.topicId(), next)) {
+            next = PartitionTransitions.withoutElr(next);
+        }
+        if (next.leader().equals(state.leader())) {
+            return next;
+        }
+        var candidates =
+                next.isr().stream().filter(node -> isAvailable(id, state, node, context)).toList();
+        return PartitionTransitions.withLeader(
+                next,
+                OptionalInt.of(PartitionLeaderElector.bestCandidate(id, candidates, context)));
+    }
+
+    private static ReassignmentStage stage(
+            TopicIdPartition id, PartitionState state, DecisionContext context) {
+        return ReassignmentStage.of(
+                context.image(), id, state, node -> isAvailable(id, state, node, context));
+    }
+
+    private static boolean isAvailable(
+            TopicIdPartition id, PartitionState state, int nodeId, DecisionContext context) {
+        var isActive =
+                context.connectedBrokers().contains(nodeId)
+                        && context.image()
+                                .brokers()
+                                .broker(nodeId)
+                                .filter(DecisionContext::isActive)
+                                .isPresent();
+        return isActive
+                && (!state.replicas().contains(nodeId) || context.isLive(id, state, nodeId));
+    }
+}

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.controller.core;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.config.TopicReplicationConfig;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.PartitionState;
+
+import java.util.List;
+import java.util.function.IntPredicate;
+
+/// The stage of one partition's reassignment, which is also the condition that it waits for. The
+/// controller acts on the stage, and status reports describe it.
+public sealed interface ReassignmentStage {
+
+    /// The new replicas have not been added yet, because their nodes are receiving other
+    /// partitions.
+    ///
+    /// @param nodes the target nodes that have no replica yet
+    record Queued(List<Integer> nodes) implements ReassignmentStage {}
+
+    /// The partition has no leader from which to copy.
+    record NoLeader() implements ReassignmentStage {}
+
+    /// A node that is to receive a new replica is down or cannot receive replicas.
+    record TargetUnavailable(int nodeId) implements ReassignmentStage {}
+
+    /// Available target replicas are not in the ISR yet.
+    record CatchingUp(List<Integer> nodes) implements ReassignmentStage {}
+
+    /// Completion would leave too few in-sync replicas, because a replica that stays is
+    /// unavailable.
+    ///
+    /// @param inSync the number of available target replicas in the ISR
+    /// @param required the number that completion requires
+    record TooFewInSync(int inSync, int required) implements ReassignmentStage {}
+
+    /// The reassignment can complete.
+    record Ready() implements ReassignmentStage {}
+
+    /// Returns the stage as far as the metadata shows it. The controller also knows of faulty
+    /// replicas, so it may wait longer.
+    ///
+    /// @param id a partition that is being reassigned
+    static ReassignmentStage of(ClusterImage image, TopicIdPartition id) {
+        var state = image.topics().partition(id).orElseThrow();
+        return of(
+                image,
+                id,
+                state,
+                node ->
+                        image.brokers()
+                                .broker(node)
+                                .filter(DecisionContext::isActive)
+                                .filter(
+                                        broker ->
+                                                !state.replicas().contains(node)
+                                                        || !broker.failedDirectories()
+                                                                .contains(state.directoryOf(node)))
+                                .isPresent());
+    }
+
+    /// Returns the stage of a reassignment.
+    ///
+    /// @param isAvailable tests whether a target node is running and can serve the partition
+    static ReassignmentStage of(
+            ClusterImage image,
+            TopicIdPartition id,
+            PartitionState state,
+            IntPredicate isAvailable) {
+        var target = state.targetReplicas();
+        var original = state.originalReplicas();
+        if (state.addedReplicas().isEmpty()
+                && target.size() == original.size()
+                && target.containsAll(original)) {
+            // At most the order changes.
+            return new Ready();
+        }
+        if (state.leader().isEmpty()) {
+            return new NoLeader();
+        }
+        var missing = target.stream().filter(node -> !state.replicas().contains(node)).toList();
+        for (int node : target) {
+            var isRejected =
+                    missing.contains(node)
+                            && image.brokers().assignable().stream()
+                                    .noneMatch(broker -> broker.nodeId() == node);
+            if (!original.contains(node) && (isRejected || !isAvailable.test(node))) {
+                return new TargetUnavailable(node);
+            }
+        }
+        if (!missing.isEmpty()) {
+            return new Queued(missing);
+        }
+        var available = target.stream().filter(isAvailable::test).toList();
+        var behind = available.stream().filter(node -> !state.isr().contains(node)).toList();
+        if (!behind.isEmpty()) {
+            return new CatchingUp(behind);
+        }
+        int required = requiredInSync(image, id, state);
+        return available.size() >= required
+                ? new Ready()
+                : new TooFewInSync(available.size(), required);
+    }
+
+    /// The target must satisfy its own `min.insync.replicas`. It must also not give up an in-sync
+    /// replica in favor of one that is down.
+    private static int requiredInSync(
+            ClusterImage image, TopicIdPartition id, PartitionState state) {
+        int targetSize = state.targetReplicas().size();
+        int minInsync =
+                TopicReplicationConfig.minInsyncReplicas(image.configs(), id.topicId(), targetSize);
+        int originalInSync =
+                (int) state.originalReplicas().stream().filter(state.isr()::contains).count();
+        return Math.max(minInsync, Math.min(originalInSync, targetSize));
+    }
+}

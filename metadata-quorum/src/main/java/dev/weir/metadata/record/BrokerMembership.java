@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.record;
+
+/// The stage of a broker between joining and leaving the cluster. Unlike fencing, it persists
+/// across restarts of the broker.
+public enum BrokerMembership {
+    /// The broker joined a cluster that already had partitions, and has not received its share yet.
+    JOINING,
+
+    /// The normal stage.
+    ACTIVE,
+
+    /// The broker receives no new replicas and gives up its leaderships. Its replicas are being
+    /// reassigned.
+    DECOMMISSIONING,
+
+    /// The broker has neither replicas nor a vote. It is unregistered as soon as it stops, and
+    /// cannot register again with the same data directory.
+    DECOMMISSIONED;
+
+    /// Returns whether the broker is decommissioning or decommissioned.
+    public boolean isLeaving() {
+        return this == DECOMMISSIONING || this == DECOMMISSIONED;
+    }
+}
