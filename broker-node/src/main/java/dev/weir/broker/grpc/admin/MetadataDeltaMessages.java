@@ -56,7 +56,10 @@ final class MetadataDeltaMessages {
             message.addChanges(
                     image.brokers()
                             .broker(nodeId)
-                            .map(b -> change().setBrokerChanged(MetadataImageMessages.broker(b)))
+                            .map(
+                                    b ->
+                                            change().setBrokerChanged(
+                                                            MetadataImageMessages.broker(b, image)))
                             .orElseGet(() -> change().setBrokerRemoved(nodeId)));
         }
         delta.records().forEach(change -> fromRecord(image, change).ifPresent(message::addChanges));

@@ -278,7 +278,8 @@ public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServi
         context.metadata().status().leaderId().ifPresent(response::setControllerId);
         image.brokers()
                 .all()
-                .forEach(broker -> response.addBrokers(MetadataImageMessages.broker(broker)));
+                .forEach(
+                        broker -> response.addBrokers(MetadataImageMessages.broker(broker, image)));
         return response.build();
     }
 

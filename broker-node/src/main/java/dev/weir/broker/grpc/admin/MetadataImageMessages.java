@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 
 import dev.weir.api.v1.BrokerDescription;
 import dev.weir.api.v1.ControllerActivation;
+import dev.weir.api.v1.Membership;
 import dev.weir.api.v1.MetadataImage;
 import dev.weir.api.v1.PartitionDescription;
 import dev.weir.api.v1.PreferredReadReplica;
@@ -16,6 +17,7 @@ import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
+import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.PartitionState;
 
@@ -41,7 +43,7 @@ public final class MetadataImageMessages {
         image.topics().idByName().values().stream()
                 .map(id -> image.topics().topic(id).orElseThrow())
                 .forEach(topic -> message.addTopics(topic(topic, image)));
-        image.brokers().all().forEach(broker -> message.addBrokers(broker(broker)));
+        image.brokers().all().forEach(broker -> message.addBrokers(broker(broker, image)));
         image.configs()
                 .byScope()
                 .forEach(
@@ -81,7 +83,7 @@ public final class MetadataImageMessages {
                 .setReplicationFactor(
                         topic.partitions().isEmpty()
                                 ? 0
-                                : topic.partitions().getFirst().replicas().size())
+                                : topic.partitions().getFirst().replicationFactor())
                 .setInternal(TopicNameValidator.isInternal(topic.name()))
                 .build();
     }
@@ -107,7 +109,9 @@ public final class MetadataImageMessages {
                         .addAllIsr(state.isr())
                         .addAllElr(state.elr())
                         .addAllRecovering(state.recovering())
-                        .setDeletedEndOffset(state.deleted().endOffset());
+                        .setDeletedEndOffset(state.deleted().endOffset())
+                        .addAllTargetReplicas(state.targetReplicas())
+                        .addAllAddedReplicas(state.addedReplicas());
         state.leader()
                 .ifPresent(
                         leader -> {
@@ -119,7 +123,7 @@ public final class MetadataImageMessages {
         return message;
     }
 
-    static BrokerDescription broker(BrokerState broker) {
+    static BrokerDescription broker(BrokerState broker, ClusterImage image) {
         var registration = broker.registration();
         return BrokerDescription.newBuilder()
                 .setNodeId(broker.nodeId())
@@ -129,7 +133,17 @@ public final class MetadataImageMessages {
                 .setIncarnation(TopicRefs.bytes(broker.incarnation()))
                 .addAllDirectoryIds(ids(registration.directories()))
                 .setRegistration(registration.registrationNumber())
+                .setMembership(membership(image.brokers().membership(broker.nodeId())))
                 .build();
+    }
+
+    static Membership membership(BrokerMembership membership) {
+        return switch (membership) {
+            case JOINING -> Membership.MEMBERSHIP_JOINING;
+            case ACTIVE -> Membership.MEMBERSHIP_ACTIVE;
+            case DECOMMISSIONING -> Membership.MEMBERSHIP_DECOMMISSIONING;
+            case DECOMMISSIONED -> Membership.MEMBERSHIP_DECOMMISSIONED;
+        };
     }
 
     public static PreferredReadReplica preferredReadReplica(BrokerState broker) {
