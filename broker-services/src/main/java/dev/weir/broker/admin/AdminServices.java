@@ -11,13 +11,15 @@ import dev.weir.broker.security.AccessControl;
 ///
 /// @param topics creates, alters and deletes topics
 /// @param configs describes and alters configurations
-/// @param cluster changes quorum voters, elects leaders and unregisters brokers
+/// @param cluster elects leaders and unregisters brokers
+/// @param voters changes the voters of the metadata quorum
 /// @param records deletes records
 /// @param salvage recovers partitions whose replicas have lost files
 public record AdminServices(
         TopicAdminService topics,
         ConfigAdminService configs,
         ClusterAdminService cluster,
+        VoterChangeService voters,
         DeleteRecordsService records,
         SalvageService salvage) {
 
@@ -38,6 +40,7 @@ public record AdminServices(
                 new TopicAdminService(metadata, access, limits, configs, submitter),
                 new ConfigAdminService(metadata, access, configs, submitter),
                 new ClusterAdminService(metadata, access, submitter),
+                new VoterChangeService(metadata, access),
                 new DeleteRecordsService(
                         metadata, access, limits, configs, leaderOffsets, submitter),
                 new SalvageService(metadata, access, submitter));
