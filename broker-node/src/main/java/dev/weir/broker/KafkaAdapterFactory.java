@@ -28,6 +28,7 @@ import dev.weir.broker.kafka.records.ProduceHandler;
 import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.produce.ProduceService;
+import dev.weir.broker.reassignment.ReassignmentService;
 import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.kafka.KafkaApi;
@@ -55,6 +56,7 @@ final class KafkaAdapterFactory {
     private final AccessControl access;
     private final ProduceService produceService;
     private final AdminServices admin;
+    private final ReassignmentService reassignments;
     private final QuorumProgressService quorum;
     private final StreamTimer timers;
     private final GroupRouter groups;
@@ -65,6 +67,7 @@ final class KafkaAdapterFactory {
             AccessControl access,
             ProduceService produceService,
             AdminServices admin,
+            ReassignmentService reassignments,
             QuorumProgressService quorum,
             GroupRouter groups,
             StreamTimer timers) {
@@ -74,6 +77,7 @@ final class KafkaAdapterFactory {
         this.access = access;
         this.produceService = produceService;
         this.admin = admin;
+        this.reassignments = reassignments;
         this.quorum = quorum;
         this.timers = timers;
     }
@@ -132,7 +136,7 @@ final class KafkaAdapterFactory {
                         access);
         var directories = new ArrayList<>(List.of(dependencies.config().dataDir()));
         directories.addAll(dependencies.config().extraDataDirs());
-        new AdminHandlerRegistrar(admin, access, node, usages, quorum, directories)
+        new AdminHandlerRegistrar(admin, reassignments, access, node, usages, quorum, directories)
                 .register(handlers);
     }
 

@@ -2,6 +2,7 @@
 package dev.weir.broker;
 
 import dev.weir.broker.admin.AdminServices;
+import dev.weir.broker.admin.CommandSubmitter;
 import dev.weir.broker.admin.EffectiveConfigs;
 import dev.weir.broker.admin.NodeStorageAdmin;
 import dev.weir.broker.admin.QuorumProgressService;
@@ -55,6 +56,7 @@ import dev.weir.broker.net.PeerChannels;
 import dev.weir.broker.problem.NodeProblemRegistry;
 import dev.weir.broker.produce.NodeForwardingEnvironment;
 import dev.weir.broker.produce.ProduceService;
+import dev.weir.broker.reassignment.ReassignmentService;
 import dev.weir.broker.routing.ForwardingResources;
 import dev.weir.broker.routing.LeaderOffsetFetcher;
 import dev.weir.broker.routing.NodeInfoClient;
@@ -333,6 +335,11 @@ public final class ServiceWiring implements AutoCloseable {
                         access,
                         produceService,
                         adminServices,
+                        new ReassignmentService(
+                                dependencies.metadata(),
+                                access,
+                                new CommandSubmitter(
+                                        dependencies.metadata(), dependencies.assignedOffset())),
                         quorum,
                         groupRoutes,
                         timers);

@@ -64,12 +64,13 @@ class PackageDependenciesTest {
                     "status: admin error explain group limits metadata metrics problem routing"
                             + " security",
                     "health: admin explain group metadata problem security status",
+                    "reassignment: admin error explain limits metadata security status",
                     // Protocol adapters.
                     "grpc: admin config error explain fetch group health limits metadata metrics"
-                            + " net problem produce routing security status GRPC",
+                            + " net problem produce reassignment routing security status GRPC",
                     "console: error fetch limits metadata net resend security GRPC",
                     "kafka: admin config dns error explain fetch group limits metadata metrics net"
-                            + " produce routing security");
+                            + " produce reassignment routing security");
 
     private static Map<String, Set<String>> rows(String... rows) {
         return Arrays.stream(rows)

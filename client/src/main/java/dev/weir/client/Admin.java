@@ -223,6 +223,12 @@ public final class Admin {
                 mutate(stub -> stub.withDeadlineAfter(timeout).salvagePartition(request)));
     }
 
+    /// Returns the operations that move replicas between nodes: reassigning partitions, changing
+    /// the replication factor, balancing the cluster and decommissioning a node.
+    public ReassignmentAdmin reassignments() {
+        return new ReassignmentAdmin(rpc);
+    }
+
     /// Returns the effective configuration of a resource, with the source of each value.
     public List<ConfigValue> describeConfigs(ConfigResource scope) {
         var request =

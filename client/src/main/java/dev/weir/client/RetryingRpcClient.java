@@ -64,11 +64,22 @@ final class RetryingRpcClient {
     /// Finds a responsive node and sends a mutation to it. Retries only after an error response
     /// that guarantees that nothing was changed.
     <T> T mutate(Function<ManagedChannel, T> call) {
+        findResponsiveNode();
+        return callWithRetries(call, false);
+    }
+
+    /// Like [#mutate], but also retries after a connection failure. The mutation must be harmless
+    /// if it is applied twice.
+    <T> T mutateIdempotently(Function<ManagedChannel, T> call) {
+        findResponsiveNode();
+        return callWithRetries(call, true);
+    }
+
+    private void findResponsiveNode() {
         query(
                 channel ->
                         withAttemptDeadline(MetadataServiceGrpc.newBlockingStub(channel))
                                 .getServerInfo(GetServerInfoRequest.getDefaultInstance()));
-        return callWithRetries(call, false);
     }
 
     /// Fetches a topic's description in a single attempt.

@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
 ///
 /// @param metadata provides the connection to the controller
 /// @param appliedOffset the metadata offset that this node's replicas have applied
-record CommandSubmitter(MetadataSource metadata, AppliedOffsetTracker appliedOffset) {
+public record CommandSubmitter(MetadataSource metadata, AppliedOffsetTracker appliedOffset) {
 
     private static final Logger LOG = LoggerFactory.getLogger(CommandSubmitter.class);
 
@@ -40,7 +40,7 @@ record CommandSubmitter(MetadataSource metadata, AppliedOffsetTracker appliedOff
     /// @param resultType the type of the command's result
     /// @return a stage that fails with an [ApiException] if the command was rejected or its commit
     ///   could not be confirmed
-    <R extends CommandResult> CompletionStage<CommittedCommandResult<R>> submit(
+    public <R extends CommandResult> CompletionStage<CommittedCommandResult<R>> submit(
             ControllerCommand command, Class<R> resultType, RequestContext caller) {
         long timeoutMs = caller.timeoutMs(StreamTimer.nowMs(), ApiLimits.ACK_TIMEOUT_MS);
         return metadata.gateway()

@@ -7,6 +7,7 @@ import dev.weir.broker.admin.ReplicaDiskUsageService;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaHandlerRegistry;
+import dev.weir.broker.reassignment.ReassignmentService;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.kafka.KafkaApi;
 
@@ -46,6 +47,7 @@ import java.util.List;
 /// @param directories this node's data directories, in registration order
 public record AdminHandlerRegistrar(
         AdminServices adminServices,
+        ReassignmentService reassignments,
         AccessControl access,
         KafkaClusterView node,
         ReplicaDiskUsageService usages,
