@@ -199,6 +199,7 @@ public final class ReplicaAssignmentApplier {
                 state.leaderEpoch(),
                 state.partitionEpoch(),
                 state.replicas().stream().map(node -> replica(node, state, brokers)).toList(),
+                state.replicationFactor(),
                 state.isr(),
                 state.elr(),
                 state.fsyncUnproven(),

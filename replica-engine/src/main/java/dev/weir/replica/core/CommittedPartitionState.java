@@ -20,6 +20,7 @@ final class CommittedPartitionState {
     private List<AssignedReplica> replicas = List.of();
     private List<Integer> replicaIds = List.of();
     private List<Integer> replicaIdsAscending = List.of();
+    private int replicationFactor;
     private List<Integer> isr = List.of();
     private List<Integer> elr = List.of();
     private boolean fsyncUnconfirmed;
@@ -104,8 +105,9 @@ final class CommittedPartitionState {
     }
 
     /// Returns the minimum ISR size for accepting `acks=all` and advancing the high watermark.
+    /// Replicas that a reassignment is adding do not raise it.
     int minIsr(PartitionConfig config) {
-        return Math.min(config.minInsyncReplicas(), replicas.size());
+        return Math.min(config.minInsyncReplicas(), replicationFactor);
     }
 
     /// Returns whether an assignment belongs to an older leader epoch than the current one.
@@ -127,6 +129,7 @@ final class CommittedPartitionState {
             replicaChanges++;
         }
         replicas = assignment.replicas();
+        replicationFactor = assignment.replicationFactor();
         replicaIds = assignment.replicaIds();
         replicaIdsAscending = replicaIds.stream().sorted().toList();
         leaderId = assignment.leaderId();

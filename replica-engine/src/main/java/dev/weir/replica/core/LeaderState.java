@@ -253,8 +253,9 @@ final class LeaderState implements EpochState {
 
     /// Returns the sessions of the followers outside the ISR that qualify to join it, by node id.
     private SortedMap<Integer, ReplicationSessionId> joinable() {
-        var isFull = context.committed().isr().size() == context.committed().replicaIds().size();
-        if (isFull) {
+        var isEveryReplicaInSync =
+                context.committed().isr().size() == context.committed().replicaIds().size();
+        if (isEveryReplicaInSync) {
             // This is the common case, and it runs for every acknowledgement.
             return Collections.emptySortedMap();
         }

@@ -12,6 +12,9 @@ import java.util.Optional;
 /// @param leaderEpoch increases whenever the leader changes or restarts
 /// @param partitionEpoch increases with every change to this state
 /// @param replicas all replicas, preferred leader first; never empty
+/// @param replicationFactor the number of replicas that the partition had before its reassignment
+///   started, or the size of `replicas` if none is running; the replicas after that many are being
+///   added
 /// @param isr the node ids of the in-sync replicas, a subset of `replicas`
 /// @param elr the eligible leader replicas, which are not in the ISR but have all committed records
 ///   (KIP-966)
@@ -26,6 +29,7 @@ public record PartitionAssignment(
         int leaderEpoch,
         int partitionEpoch,
         List<AssignedReplica> replicas,
+        int replicationFactor,
         List<Integer> isr,
         List<Integer> elr,
         boolean fsyncUnconfirmed,
@@ -58,31 +62,16 @@ public record PartitionAssignment(
                             + " must be subsets of the non-empty replica list "
                             + nodes);
         }
+        if (replicationFactor < 1 || replicationFactor > nodes.size()) {
+            throw new IllegalArgumentException(
+                    "replication factor "
+                            + replicationFactor
+                            + " does not fit the replicas "
+                            + nodes);
+        }
         if (leaderId != NO_LEADER && !isr.contains(leaderId)) {
             throw new IllegalArgumentException("leader " + leaderId + " is not in the ISR " + isr);
         }
-    }
-
-    /// Creates the assignment of a partition that never had an unclean election.
-    public PartitionAssignment(
-            int leaderId,
-            int leaderEpoch,
-            int partitionEpoch,
-            List<AssignedReplica> replicas,
-            List<Integer> isr,
-            List<Integer> elr,
-            boolean fsyncUnconfirmed,
-            DeletionBoundary deletion) {
-        this(
-                leaderId,
-                leaderEpoch,
-                partitionEpoch,
-                replicas,
-                isr,
-                elr,
-                fsyncUnconfirmed,
-                0,
-                deletion);
     }
 
     /// Returns the node ids of the replicas, preferred leader first.

@@ -9,7 +9,6 @@ import static dev.weir.replica.core.ReplicaHarness.incarnation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.DeletionBoundary;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.epoch.LeaderEpochHistory.Entry;
 
@@ -39,21 +38,21 @@ class CommittedTruncationTest {
     private ReplicationSessionId follow(int leaderEpoch, int uncleanEpoch) {
         var members = List.of(OTHER, NODE);
         follower.image(
-                new PartitionAssignment(
-                        OTHER,
-                        leaderEpoch,
-                        leaderEpoch,
-                        Stream.of(OTHER, NODE)
-                                .map(
-                                        n ->
-                                                new AssignedReplica(
-                                                        n, incarnation(n), directory(n), true))
-                                .toList(),
-                        members,
-                        List.of(),
-                        false,
-                        uncleanEpoch,
-                        DeletionBoundary.NONE),
+                AssignmentBuilder.of(
+                                Stream.of(OTHER, NODE)
+                                        .map(
+                                                n ->
+                                                        new AssignedReplica(
+                                                                n,
+                                                                incarnation(n),
+                                                                directory(n),
+                                                                true))
+                                        .toList())
+                        .leader(OTHER)
+                        .epochs(leaderEpoch, leaderEpoch)
+                        .isr(members)
+                        .uncleanEpoch(uncleanEpoch)
+                        .build(),
                 config(Durability.FSYNC, 1));
         return follower.sent(ReplicaMessage.OpenSession.class).getLast().session();
     }

@@ -30,15 +30,7 @@ class DeletedRecordsVisibilityTest {
     private static void delete(
             ReplicaHarness replica, PartitionAssignment assignment, DeletionBoundary deletion) {
         replica.image(
-                new PartitionAssignment(
-                        assignment.leaderId(),
-                        assignment.leaderEpoch(),
-                        assignment.partitionEpoch(),
-                        assignment.replicas(),
-                        assignment.isr(),
-                        assignment.elr(),
-                        assignment.fsyncUnconfirmed(),
-                        deletion),
+                AssignmentBuilder.from(assignment).deletion(deletion).build(),
                 PartitionConfig.DEFAULT);
     }
 

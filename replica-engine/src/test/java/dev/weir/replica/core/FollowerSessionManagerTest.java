@@ -12,8 +12,6 @@ import static dev.weir.replica.core.ReplicaHarness.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.DeletionBoundary;
-
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -40,17 +38,13 @@ class FollowerSessionManagerTest {
 
     private static PartitionAssignment withFollowerIncarnation(
             UUID incarnation, int partitionEpoch) {
-        return new PartitionAssignment(
-                NODE,
-                1,
-                partitionEpoch,
-                List.of(
+        return AssignmentBuilder.of(
                         new AssignedReplica(NODE, incarnation(NODE), directory(NODE), true),
-                        new AssignedReplica(OTHER, incarnation, directory(OTHER), true)),
-                List.of(NODE, OTHER),
-                List.of(),
-                false,
-                DeletionBoundary.NONE);
+                        new AssignedReplica(OTHER, incarnation, directory(OTHER), true))
+                .leader(NODE)
+                .epochs(1, partitionEpoch)
+                .isr(List.of(NODE, OTHER))
+                .build();
     }
 
     /// Appends three records to the leader's log without flushing them.

@@ -9,8 +9,6 @@ import static dev.weir.replica.core.ReplicaHarness.plain;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.DeletionBoundary;
-
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -27,15 +25,13 @@ class FsyncConfirmationTrackerTest {
     /// Returns an assignment with `NODE` and `OTHER` in the ISR and node 3 in the ELR.
     private static PartitionAssignment state(
             int leaderEpoch, int partitionEpoch, boolean unconfirmed) {
-        return new PartitionAssignment(
-                NODE,
-                leaderEpoch,
-                partitionEpoch,
-                assignment(NODE, 1, 1, ALL, ALL).replicas(),
-                List.of(NODE, OTHER),
-                List.of(3),
-                unconfirmed,
-                DeletionBoundary.NONE);
+        return AssignmentBuilder.of(assignment(NODE, 1, 1, ALL, ALL).replicas())
+                .leader(NODE)
+                .epochs(leaderEpoch, partitionEpoch)
+                .isr(List.of(NODE, OTHER))
+                .elr(List.of(3))
+                .fsyncUnconfirmed(unconfirmed)
+                .build();
     }
 
     @BeforeEach
@@ -163,15 +159,12 @@ class FsyncConfirmationTrackerTest {
                 new ReplicaEvent.IsrResponse(
                         1, new AlterIsrOutcome.Accepted(1, 3, List.of(NODE, OTHER), List.of())));
         leader.image(
-                new PartitionAssignment(
-                        NODE,
-                        1,
-                        3,
-                        assignment(NODE, 1, 1, ALL, ALL).replicas(),
-                        List.of(NODE, OTHER),
-                        List.of(),
-                        true,
-                        DeletionBoundary.NONE),
+                AssignmentBuilder.of(assignment(NODE, 1, 1, ALL, ALL).replicas())
+                        .leader(NODE)
+                        .epochs(1, 3)
+                        .isr(List.of(NODE, OTHER))
+                        .fsyncUnconfirmed(true)
+                        .build(),
                 config(Durability.FSYNC, 1));
 
         leader.tick(1);
@@ -187,15 +180,12 @@ class FsyncConfirmationTrackerTest {
         leader.flush();
         leader.ack(OTHER, 7, 1, 2, 2);
         leader.image(
-                new PartitionAssignment(
-                        NODE,
-                        1,
-                        3,
-                        assignment(NODE, 1, 1, ALL, ALL).replicas(),
-                        List.of(NODE, OTHER),
-                        List.of(),
-                        true,
-                        DeletionBoundary.NONE),
+                AssignmentBuilder.of(assignment(NODE, 1, 1, ALL, ALL).replicas())
+                        .leader(NODE)
+                        .epochs(1, 3)
+                        .isr(List.of(NODE, OTHER))
+                        .fsyncUnconfirmed(true)
+                        .build(),
                 config(Durability.FSYNC, 1));
         leader.open(3, 8, 1, 2, 1);
         leader.ack(3, 8, 1, 2, 2);

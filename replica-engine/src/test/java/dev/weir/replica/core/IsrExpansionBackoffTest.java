@@ -9,7 +9,6 @@ import static dev.weir.replica.core.ReplicaHarness.incarnation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.DeletionBoundary;
 import dev.weir.common.IsrMember;
 
 import org.junit.jupiter.api.Test;
@@ -38,15 +37,11 @@ class IsrExpansionBackoffTest {
                             node != OTHER || isOtherEligible));
         }
         leader.image(
-                new PartitionAssignment(
-                        NODE,
-                        1,
-                        partitionEpoch,
-                        replicas,
-                        isr,
-                        List.of(),
-                        false,
-                        DeletionBoundary.NONE),
+                AssignmentBuilder.of(replicas)
+                        .leader(NODE)
+                        .epochs(1, partitionEpoch)
+                        .isr(isr)
+                        .build(),
                 config(Durability.FSYNC, 1));
     }
 

@@ -11,7 +11,6 @@ import static dev.weir.replica.core.ReplicaHarness.plain;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.DeletionBoundary;
 import dev.weir.common.IsrMember;
 
 import org.junit.jupiter.api.Test;
@@ -43,15 +42,11 @@ class IsrProposalTrackerTest {
                     new AssignedReplica(
                             node, incarnation, directory(node), node != OTHER || eligible));
         }
-        return new PartitionAssignment(
-                NODE,
-                1,
-                partitionEpoch,
-                replicas,
-                List.of(NODE, 3),
-                List.of(),
-                false,
-                DeletionBoundary.NONE);
+        return AssignmentBuilder.of(replicas)
+                .leader(NODE)
+                .epochs(1, partitionEpoch)
+                .isr(List.of(NODE, 3))
+                .build();
     }
 
     private void syncFollower(int node, long end) {

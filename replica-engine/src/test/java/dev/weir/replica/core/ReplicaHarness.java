@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-import dev.weir.common.DeletionBoundary;
 import dev.weir.log.producer.ProducerBatchMetadata;
 import dev.weir.log.producer.ProducerStates;
 
@@ -78,17 +77,17 @@ final class ReplicaHarness {
             int partitionEpoch,
             List<Integer> replicas,
             List<Integer> isr) {
-        return new PartitionAssignment(
-                leaderId,
-                leaderEpoch,
-                partitionEpoch,
-                replicas.stream()
-                        .map(n -> new AssignedReplica(n, incarnation(n), directory(n), true))
-                        .toList(),
-                isr,
-                List.of(),
-                false,
-                DeletionBoundary.NONE);
+        return AssignmentBuilder.of(
+                        replicas.stream()
+                                .map(
+                                        n ->
+                                                new AssignedReplica(
+                                                        n, incarnation(n), directory(n), true))
+                                .toList())
+                .leader(leaderId)
+                .epochs(leaderEpoch, partitionEpoch)
+                .isr(isr)
+                .build();
     }
 
     static UUID incarnation(int node) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-import dev.weir.common.DeletionBoundary;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -50,24 +49,23 @@ final class SimulatedReplicaController {
     }
 
     PartitionAssignment assignment() {
-        return new PartitionAssignment(
-                leader,
-                leaderEpoch,
-                partitionEpoch,
-                nodes.stream()
-                        .map(
-                                node ->
-                                        new AssignedReplica(
-                                                node,
-                                                registered.getOrDefault(
-                                                        node, AssignedReplica.UNREGISTERED),
-                                                directory(node),
-                                                live.contains(node)))
-                        .toList(),
-                List.copyOf(isr),
-                List.copyOf(elr),
-                unconfirmed,
-                DeletionBoundary.NONE);
+        return AssignmentBuilder.of(
+                        nodes.stream()
+                                .map(
+                                        node ->
+                                                new AssignedReplica(
+                                                        node,
+                                                        registered.getOrDefault(
+                                                                node, AssignedReplica.UNREGISTERED),
+                                                        directory(node),
+                                                        live.contains(node)))
+                                .toList())
+                .leader(leader)
+                .epochs(leaderEpoch, partitionEpoch)
+                .isr(List.copyOf(isr))
+                .elr(List.copyOf(elr))
+                .fsyncUnconfirmed(unconfirmed)
+                .build();
     }
 
     PartitionConfig config() {

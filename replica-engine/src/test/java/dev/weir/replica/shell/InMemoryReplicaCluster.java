@@ -11,8 +11,8 @@ import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.ReplicaControllerChannel;
 import dev.weir.replica.ReplicaLinks;
 import dev.weir.replica.core.AlterIsrOutcome;
+import dev.weir.replica.core.AssignmentBuilder;
 import dev.weir.replica.core.Durability;
-import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.PushedBatches;
 import dev.weir.replica.core.ReplicaEffect;
@@ -119,15 +119,12 @@ public final class InMemoryReplicaCluster {
     public void publish() {
         var replicas = nodes.values().stream().map(InMemoryReplicaNode::assigned).toList();
         var assignment =
-                new PartitionAssignment(
-                        leaderId,
-                        leaderEpoch,
-                        partitionEpoch,
-                        replicas,
-                        isr,
-                        List.of(),
-                        false,
-                        deletion);
+                AssignmentBuilder.of(replicas)
+                        .leader(leaderId)
+                        .epochs(leaderEpoch, partitionEpoch)
+                        .isr(isr)
+                        .deletion(deletion)
+                        .build();
         var config =
                 new PartitionConfig(
                         durability, minInsync, PartitionConfig.DEFAULT_TIMESTAMP_AFTER_MAX_MS);

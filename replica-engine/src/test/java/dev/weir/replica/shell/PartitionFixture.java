@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
-import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogDirectory;
@@ -19,8 +18,8 @@ import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.ProduceListener;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AssignedReplica;
+import dev.weir.replica.core.AssignmentBuilder;
 import dev.weir.replica.core.Durability;
-import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ProduceReceipt;
@@ -121,15 +120,9 @@ public final class PartitionFixture {
 
     void lead(int epoch, PartitionConfig partitionConfig, LogConfig config) {
         partition.applyImage(
-                new PartitionAssignment(
-                        1,
-                        epoch,
-                        epoch,
-                        List.of(new AssignedReplica(1, INCARNATION, new UUID(5, 6), true)),
-                        List.of(1),
-                        List.of(),
-                        false,
-                        DeletionBoundary.NONE),
+                AssignmentBuilder.of(new AssignedReplica(1, INCARNATION, new UUID(5, 6), true))
+                        .epochs(epoch, epoch)
+                        .build(),
                 partitionConfig,
                 config);
         runWorkers();

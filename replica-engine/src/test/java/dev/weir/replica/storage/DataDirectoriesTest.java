@@ -3,7 +3,6 @@ package dev.weir.replica.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.checkpoint.BootId;
@@ -17,7 +16,7 @@ import dev.weir.replica.Partition;
 import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AssignedReplica;
-import dev.weir.replica.core.PartitionAssignment;
+import dev.weir.replica.core.AssignmentBuilder;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.shell.TestBatches;
@@ -86,15 +85,7 @@ class DataDirectoriesTest {
                                     new AssignedReplica(1, new UUID(9, 1), directories[p], true);
                             return new ReplicaAssignmentChange.Assigned(
                                     new TopicIdPartition(TOPIC, p),
-                                    new PartitionAssignment(
-                                            1,
-                                            1,
-                                            1,
-                                            List.of(replica),
-                                            List.of(1),
-                                            List.of(),
-                                            false,
-                                            DeletionBoundary.NONE),
+                                    AssignmentBuilder.of(replica).build(),
                                     PartitionConfig.DEFAULT,
                                     LogConfig.DEFAULT);
                         })

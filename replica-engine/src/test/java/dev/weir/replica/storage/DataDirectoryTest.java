@@ -4,7 +4,6 @@ package dev.weir.replica.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogException;
@@ -25,7 +24,7 @@ import dev.weir.replica.clock.core.ClockAnomalyDetector;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AlterIsrOutcome;
 import dev.weir.replica.core.AssignedReplica;
-import dev.weir.replica.core.PartitionAssignment;
+import dev.weir.replica.core.AssignmentBuilder;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ProduceReceipt;
@@ -101,15 +100,9 @@ class DataDirectoryTest {
     private static ReplicaAssignmentChange assigned(int partition, int epoch) {
         return new ReplicaAssignmentChange.Assigned(
                 id(partition),
-                new PartitionAssignment(
-                        1,
-                        epoch,
-                        epoch,
-                        List.of(new AssignedReplica(1, new UUID(9, 1), DIRECTORY, true)),
-                        List.of(1),
-                        List.of(),
-                        false,
-                        DeletionBoundary.NONE),
+                AssignmentBuilder.of(new AssignedReplica(1, new UUID(9, 1), DIRECTORY, true))
+                        .epochs(epoch, epoch)
+                        .build(),
                 PartitionConfig.DEFAULT,
                 LogConfig.DEFAULT);
     }
@@ -205,9 +198,7 @@ class DataDirectoryTest {
                 List.of(
                         new AssignedReplica(1, new UUID(9, 1), DIRECTORY, true),
                         new AssignedReplica(2, new UUID(8, 2), new UUID(7, 2), true));
-        var assignment =
-                new PartitionAssignment(
-                        1, 1, 1, replicas, List.of(1, 2), List.of(), false, DeletionBoundary.NONE);
+        var assignment = AssignmentBuilder.of(replicas).leader(1).isr(List.of(1, 2)).build();
         var result = new CompletableFuture<ProduceOutcome>();
         try (var directory = formatted()) {
             directory.onRegistered(5);

@@ -9,7 +9,6 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 
-import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogException;
@@ -26,8 +25,8 @@ import dev.weir.replica.Partition;
 import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AssignedReplica;
+import dev.weir.replica.core.AssignmentBuilder;
 import dev.weir.replica.core.Durability;
-import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.shell.TestBatches;
@@ -84,15 +83,11 @@ class FailedDirectoryTest {
                         new AssignedReplica(1, new UUID(9, 1), DIRECTORY, true),
                         new AssignedReplica(2, new UUID(8, 1), new UUID(2, 3), true));
         var assignment =
-                new PartitionAssignment(
-                        leader,
-                        leader,
-                        leader,
-                        replicas,
-                        isr,
-                        List.of(),
-                        false,
-                        DeletionBoundary.NONE);
+                AssignmentBuilder.of(replicas)
+                        .leader(leader)
+                        .epochs(leader, leader)
+                        .isr(isr)
+                        .build();
         return IntStream.range(0, partitions)
                 .<ReplicaAssignmentChange>mapToObj(
                         p ->

@@ -3,7 +3,6 @@ package dev.weir.replica.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogDirectoryConfig;
@@ -15,7 +14,7 @@ import dev.weir.replica.FetchParams;
 import dev.weir.replica.Partition;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AssignedReplica;
-import dev.weir.replica.core.PartitionAssignment;
+import dev.weir.replica.core.AssignmentBuilder;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.shell.TestBatches;
@@ -159,15 +158,9 @@ class ManyPartitionsTest {
     private ReplicaAssignmentChange assigned(int partition, int epoch) {
         return new ReplicaAssignmentChange.Assigned(
                 new TopicIdPartition(TOPIC, partition),
-                new PartitionAssignment(
-                        1,
-                        epoch,
-                        epoch,
-                        List.of(new AssignedReplica(1, new UUID(9, 1), DIRECTORY, true)),
-                        List.of(1),
-                        List.of(),
-                        false,
-                        DeletionBoundary.NONE),
+                AssignmentBuilder.of(new AssignedReplica(1, new UUID(9, 1), DIRECTORY, true))
+                        .epochs(epoch, epoch)
+                        .build(),
                 PartitionConfig.DEFAULT,
                 logConfig);
     }

@@ -3,12 +3,12 @@ package dev.weir.replica.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.ProduceListener;
 import dev.weir.replica.ProduceParams;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AssignedReplica;
+import dev.weir.replica.core.AssignmentBuilder;
 import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.core.ProduceOutcome;
 
@@ -27,16 +27,11 @@ class OfflinePartitionTest {
     void releasesBatchAfterOutcome() {
         var replica = new AssignedReplica(1, new UUID(2, 1), new UUID(3, 1), true);
         var assignment =
-                new PartitionAssignment(
-                        PartitionAssignment.NO_LEADER,
-                        0,
-                        0,
-                        List.of(replica),
-                        List.of(1),
-                        List.of(),
-                        false,
-                        0,
-                        DeletionBoundary.NONE);
+                AssignmentBuilder.of(replica)
+                        .leader(PartitionAssignment.NO_LEADER)
+                        .epochs(0, 0)
+                        .isr(List.of(1))
+                        .build();
         var partition =
                 new OfflinePartition(
                         new TopicIdPartition(new UUID(1, 1), 0), assignment, "I/O error");
