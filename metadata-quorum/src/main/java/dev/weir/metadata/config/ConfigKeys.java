@@ -300,6 +300,29 @@ public final class ConfigKeys {
                         + " before the controller moves them back. Set to 100 to disable automatic"
                         + " leader rebalancing.");
 
+    /// The limit of a node's catch-up traffic in each direction.
+    public static final ConfigKey REPLICA_CATCHUP_BYTES_PER_SECOND =
+            new ConfigKey(
+                    "replica.catchup.bytes.per.second",
+                    new ConfigKey.Type.WholeNumber(
+                            CatchUpThrottleConfig.MIN_BYTES_PER_SECOND, Long.MAX_VALUE),
+                    "bytes/s",
+                    "100000000",
+                    false,
+                    Set.of(ConfigKey.Level.BROKER, ConfigKey.Level.CLUSTER),
+                    "The maximum rate at which a node sends, and at which it receives, existing"
+                        + " records for replicas that are catching up, such as new replicas of a"
+                        + " reassignment. In-sync replicas are never throttled. Set to `unlimited`"
+                        + " to disable the throttle.");
+
+    /// Kafka's key for the outgoing replication throttle (KIP-73).
+    public static final ConfigKey LEADER_REPLICATION_THROTTLED_RATE =
+            kafkaThrottleRate("leader", "sends");
+
+    /// Kafka's key for the incoming replication throttle (KIP-73).
+    public static final ConfigKey FOLLOWER_REPLICATION_THROTTLED_RATE =
+            kafkaThrottleRate("follower", "receives");
+
     private static final TreeMap<String, ConfigKey> BY_NAME = new TreeMap<>();
 
     static {
@@ -322,6 +345,9 @@ public final class ConfigKeys {
                         TIMESTAMP_BEFORE_MAX_MS,
                         MAX_MESSAGE_BYTES,
                         OFFSETS_RETENTION_MS,
+                        REPLICA_CATCHUP_BYTES_PER_SECOND,
+                        LEADER_REPLICATION_THROTTLED_RATE,
+                        FOLLOWER_REPLICATION_THROTTLED_RATE,
                         LEADER_DRAIN,
                         LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS,
                         LEADER_IMBALANCE_PER_BROKER_PERCENTAGE)) {
@@ -330,6 +356,20 @@ public final class ConfigKeys {
     }
 
     private ConfigKeys() {}
+
+    private static ConfigKey kafkaThrottleRate(String side, String verb) {
+        return new ConfigKey(
+                side + ".replication.throttled.rate",
+                new ConfigKey.Type.WholeNumber(0, Long.MAX_VALUE),
+                "bytes/s",
+                Long.toString(Long.MAX_VALUE),
+                false,
+                Set.of(ConfigKey.Level.BROKER),
+                "If set, replaces `replica.catchup.bytes.per.second` for the catch-up traffic that"
+                    + " this node "
+                        + verb
+                        + ". Set by `kafka-reassign-partitions --throttle`.");
+    }
 
     /// Returns all keys that have an effect, sorted by name.
     public static Collection<ConfigKey> all() {

@@ -10,11 +10,14 @@ import java.util.regex.Pattern;
 /// is a base unit in which values are stored.
 ///
 /// Suffixes are case-sensitive and follow a whole number directly. Suffixes that have more than one
-/// common meaning (`M`, `GB`, `y`) are rejected. Thread-safe.
+/// common meaning (`M`, `GB`, `y`) are rejected. Rates are an exception: they accept `kB`, `MB` and
+/// `GB`, which are powers of 1000 as is usual for transfer rates, and the word `unlimited`.
+/// Thread-safe.
 public enum ConfigUnit {
     MILLISECONDS,
     SECONDS,
-    BYTES;
+    BYTES,
+    BYTES_PER_SECOND;
 
     private record Suffix(String text, long factor) {}
 
@@ -36,6 +39,19 @@ public enum ConfigUnit {
                     new Suffix("KiB", 1L << 10),
                     new Suffix("B", 1));
 
+    /// Largest first; factors are in bytes per second.
+    private static final List<Suffix> RATES =
+            List.of(
+                    new Suffix("GiB", 1L << 30),
+                    new Suffix("GB", 1_000_000_000),
+                    new Suffix("MiB", 1L << 20),
+                    new Suffix("MB", 1_000_000),
+                    new Suffix("KiB", 1L << 10),
+                    new Suffix("kB", 1_000),
+                    new Suffix("B", 1));
+
+    private static final String UNLIMITED = "unlimited";
+
     private static final Pattern PLAIN = Pattern.compile("[-+]?\\d+");
     private static final Pattern WITH_SUFFIX = Pattern.compile("(\\d+)([A-Za-z]+)");
 
@@ -47,9 +63,10 @@ public enum ConfigUnit {
         if (name.endsWith(".seconds")) {
             return Optional.of(SECONDS);
         }
-        return name.endsWith(".bytes") || name.endsWith(".bytes.per.second")
-                ? Optional.of(BYTES)
-                : Optional.empty();
+        if (name.endsWith(".bytes.per.second") || name.endsWith(".throttled.rate")) {
+            return Optional.of(BYTES_PER_SECOND);
+        }
+        return name.endsWith(".bytes") ? Optional.of(BYTES) : Optional.empty();
     }
 
     /// Returns the value of a configuration key in its base unit. Plain numbers, and the values of
@@ -77,7 +94,7 @@ public enum ConfigUnit {
             return value;
         }
         if (number == -1 || number == Long.MAX_VALUE) {
-            return value + " = unlimited";
+            return value + " = " + UNLIMITED;
         }
         var text = number > 0 ? unit.get().format(number) : value;
         return text.startsWith(value) ? value : value + " = " + text;
@@ -88,6 +105,9 @@ public enum ConfigUnit {
     /// @throws IllegalArgumentException if the text is malformed or ambiguous, overflows a `long`,
     ///   or is not a whole number in this unit; the message does not repeat the text
     public long parse(String text) {
+        if (this == BYTES_PER_SECOND && text.equals(UNLIMITED)) {
+            return Long.MAX_VALUE;
+        }
         try {
             return PLAIN.matcher(text).matches() ? Long.parseLong(text) : parseWithSuffix(text);
         } catch (NumberFormatException | ArithmeticException e) {
@@ -109,9 +129,11 @@ public enum ConfigUnit {
                 "it is not a whole number of %s, or a whole number followed by %s"
                         .formatted(
                                 label(),
-                                this == BYTES
-                                        ? "B, KiB, MiB, GiB or TiB"
-                                        : "ms, s, m (minutes), h or d"));
+                                switch (this) {
+                                    case BYTES -> "B, KiB, MiB, GiB or TiB";
+                                    case BYTES_PER_SECOND -> "B, kB, MB, GB, KiB, MiB or GiB";
+                                    case MILLISECONDS, SECONDS -> "ms, s, m (minutes), h or d";
+                                }));
     }
 
     private long scale(long number, Suffix suffix) {
@@ -144,7 +166,11 @@ public enum ConfigUnit {
     }
 
     private List<Suffix> suffixes() {
-        return this == BYTES ? SIZES : DURATIONS;
+        return switch (this) {
+            case BYTES -> SIZES;
+            case BYTES_PER_SECOND -> RATES;
+            case MILLISECONDS, SECONDS -> DURATIONS;
+        };
     }
 
     private long factor() {
@@ -152,6 +178,6 @@ public enum ConfigUnit {
     }
 
     private String label() {
-        return name().toLowerCase(Locale.ROOT);
+        return name().toLowerCase(Locale.ROOT).replace('_', ' ');
     }
 }

@@ -110,20 +110,14 @@ final class IgnoredKafkaConfigs {
                     side + ".replication.throttled.replicas",
                     new ConfigKey.Type.Regex(REPLICAS, "* or PARTITION:NODE,..."),
                     "",
-                    "Replication is not throttled.");
-            add(
-                    side + ".replication.throttled.rate",
-                    number(0, UNLIMITED),
-                    String.valueOf(UNLIMITED),
-                    Set.of(Level.BROKER),
-                    "Replication is not throttled.");
+                    "A node's throttle applies to all replicas that are catching up.");
         }
         add(
                 "replica.alter.log.dirs.io.max.bytes.per.second",
                 number(0, UNLIMITED),
                 String.valueOf(UNLIMITED),
                 Set.of(Level.BROKER),
-                "Replication is not throttled.");
+                "Replicas are not moved between the directories of a node.");
         for (var threads :
                 Map.of(
                                 "background.threads", "10",

@@ -22,6 +22,9 @@ class ConfigUnitTest {
         "retention.bytes, 10GiB, 10737418240",
         "retention.bytes, 512B, 512",
         "log.scrub.bytes.per.second, 4MiB, 4194304",
+        "replica.catchup.bytes.per.second, 20MB, 20000000",
+        "replica.catchup.bytes.per.second, unlimited, 9223372036854775807",
+        "leader.replication.throttled.rate, 500kB, 500000",
         "leader.imbalance.check.interval.seconds, 5m, 300",
         "cleanup.policy, 7d, 7d"
     })
