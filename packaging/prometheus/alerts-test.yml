@@ -190,6 +190,23 @@ tests:
             exp_annotations:
               runbook: docs/guides/runbook.md#weirpartitionsunderreplicated
               summary: 'Under-replicated partitions for 30 minutes: 3'
+  - name: WeirReassignmentBlocked
+    interval: 1m
+    input_series:
+      - {series: 'weir_cluster_reassignment_blocked_partitions{job="weir",instance="node-1"}', values: '0 3x80'}
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="REASSIGNMENTS_BLOCKED",severity="degraded",node=""}', values: '_ 1x80'}
+      - {series: 'weir_cluster_reassigning_partitions{job="weir-staging",instance="other"}', values: '500x81'}
+      - {series: 'weir_cluster_reassignment_blocked_partitions{job="weir-staging",instance="other"}', values: '0x81'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: WeirReassignmentBlocked, exp_alerts: []}
+      - {eval_time: 20m, alertname: WeirClusterDegraded, exp_alerts: []}
+      - eval_time: 20m
+        alertname: WeirReassignmentBlocked
+        exp_alerts:
+          - exp_labels: {severity: warning, job: weir}
+            exp_annotations:
+              runbook: docs/guides/runbook.md#weirreassignmentblocked
+              summary: 'Partitions whose reassignment has been blocked for 15 minutes: 3'
   - name: WeirReplicaAhead
     interval: 1m
     input_series:

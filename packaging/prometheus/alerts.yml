@@ -103,6 +103,13 @@ groups:
         annotations:
           summary: 'Under-replicated partitions for 30 minutes: {{ $value }}'
           runbook: docs/guides/runbook.md#weirpartitionsunderreplicated
+      - alert: WeirReassignmentBlocked
+        expr: max by (job) (weir_cluster_reassignment_blocked_partitions) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Partitions whose reassignment has been blocked for 15 minutes: {{ $value }}'
+          runbook: docs/guides/runbook.md#weirreassignmentblocked
       - alert: WeirReplicaAhead
         expr: max by (job, node) (weir_cluster_findings{code="REPLICAS_AHEAD"}) > 0
         for: 10m
@@ -167,7 +174,7 @@ groups:
       - alert: WeirClusterDegraded
         expr: >-
           max by (job, code, node) (weir_cluster_findings{severity="degraded",
-          code!~"NODE_DOWN|PARTITIONS_UNDER_REPLICATED|REPLICAS_AHEAD|DISK_NEARLY_FULL|NODE_STALLED|REPLICAS_CORRUPT|GROUP_LAGGING|GROUP_WITHOUT_MEMBERS|CLOCK_UNRELIABLE|GC_OVERLOADED"}) > 0
+          code!~"NODE_DOWN|PARTITIONS_UNDER_REPLICATED|REASSIGNMENTS_BLOCKED|REPLICAS_AHEAD|DISK_NEARLY_FULL|NODE_STALLED|REPLICAS_CORRUPT|GROUP_LAGGING|GROUP_WITHOUT_MEMBERS|CLOCK_UNRELIABLE|GC_OVERLOADED"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:

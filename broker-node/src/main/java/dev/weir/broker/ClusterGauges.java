@@ -75,6 +75,11 @@ final class ClusterGauges {
         gauge(metrics, NodeMetric.CLUSTER_OFFLINE, () -> counts().map(Counts::offline));
         gauge(metrics, NodeMetric.CLUSTER_UNDER_MIN_ISR, () -> counts().map(Counts::underMinIsr));
         gauge(metrics, NodeMetric.CLUSTER_OUT_OF_SYNC, () -> counts().map(Counts::outOfSync));
+        gauge(metrics, NodeMetric.CLUSTER_REASSIGNING, () -> counts().map(Counts::reassigning));
+        gauge(
+                metrics,
+                NodeMetric.CLUSTER_REASSIGNMENT_BLOCKED,
+                () -> counts().map(Counts::blocked));
         gauge(metrics, NodeMetric.CLUSTER_FENCED, () -> counts().map(Counts::fencedNodes));
         gauge(metrics, NodeMetric.GROUP_MAX_LAG, () -> lag().map(known -> known.maxMs() / 1_000.0));
         gauge(metrics, NodeMetric.GROUPS_FALLING_BEHIND, () -> lag().map(Lag::growingGroups));

@@ -62,6 +62,7 @@ final class NodeGauges {
                 NodeMetric.PARTITIONS_AHEAD,
                 () -> count(sources.data, PartitionStatus::isAheadOfLeader));
         metrics.gauge(NodeMetric.METADATA_OFFSET, () -> sources.metadata.image().offset());
+        metrics.gauge(NodeMetric.FEATURE_LEVEL, () -> sources.metadata.image().featureLevel());
         metrics.gauge(NodeMetric.METADATA_APPLIED, sources.assignedOffset::offset);
         metrics.gauge(NodeMetric.QUORUM_TERM, () -> sources.metadata.status().term());
         metrics.gauge(NodeMetric.QUORUM_COMMITTED, () -> sources.metadata.status().commitIndex());

@@ -38,6 +38,14 @@ final class ExplainFormatter {
                 lines.add("  details: " + finding.getCommand());
             }
         }
+        for (var notice : response.getNoticesList()) {
+            lines.add("");
+            lines.add("note: " + notice.getTitle());
+            lines.add("  " + notice.getDetail());
+            if (!notice.getCommand().isEmpty()) {
+                lines.add("  $ " + notice.getCommand());
+            }
+        }
         return lines;
     }
 
@@ -50,12 +58,12 @@ final class ExplainFormatter {
             lines.add("NODE  IN SYNC     LOG END     ON DISK  TIME LAG");
         }
         for (var replica : response.getReplicasList()) {
-            boolean isInSync = response.getPartition().getIsrList().contains(replica.getNodeId());
+
             lines.add(
                     "%4d  %-7s  %10s  %10s  %s"
                             .formatted(
                                     replica.getNodeId(),
-                                    isInSync ? "yes" : "no",
+                                    syncState(response.getPartition(), replica.getNodeId()),
                                     replica.hasLogEndOffset() ? replica.getLogEndOffset() : "-",
                                     replica.hasDurableEndOffset()
                                             ? replica.getDurableEndOffset()
@@ -63,6 +71,13 @@ final class ExplainFormatter {
                                     timeLag(replica)));
         }
         return lines;
+    }
+
+    private static String syncState(PartitionDescription partition, int nodeId) {
+        if (partition.getIsrList().contains(nodeId)) {
+            return "yes";
+        }
+        return partition.getAddedReplicasList().contains(nodeId) ? "copying" : "no";
     }
 
     static List<String> record(TopicPartition partition, ExplainRecordResponse response) {
@@ -104,12 +119,17 @@ final class ExplainFormatter {
                                 .formatted(
                                         partition.getLogStartOffset(), partition.getHighWatermark())
                         : "";
-        return "%s in epoch %d, in sync %s of %s%s"
+        var target =
+                partition.getTargetReplicasCount() == 0
+                        ? ""
+                        : ", target replicas " + ids(partition.getTargetReplicasList());
+        return "%s in epoch %d, in sync %s of %s%s%s"
                 .formatted(
                         leader,
                         partition.getLeaderEpoch(),
                         ids(partition.getIsrList()),
                         ids(partition.getReplicasList()),
+                        target,
                         log);
     }
 

@@ -20,9 +20,9 @@ import java.util.concurrent.TimeUnit;
             "Shows the cluster's health: healthy, degraded, unhealthy or unknown, and the findings."
                     + " 'weir explain cluster' shows the same findings with their remedies.",
             "The cluster is ready for the next step of a rolling restart when every node is"
-                + " unfenced and reachable, every voter is in contact with the controller, every"
-                + " replica is in sync and no other fault is reported. Lagging consumer groups do"
-                + " not affect this."
+                    + " unfenced and reachable, every voter is in contact with the controller, no"
+                    + " partition is under-replicated and no other fault is reported. Lagging"
+                    + " consumer groups and reassignments do not affect this."
         },
         footer = {
             "",
@@ -113,6 +113,11 @@ final class HealthCommand extends ClientCommand {
                                             "findings",
                                             health.getFindingsList().stream()
                                                     .map(ProtoJsonConverter::of)
+                                                    .toList())
+                                    .put(
+                                            "notices",
+                                            health.getNoticesList().stream()
+                                                    .map(ProtoJsonConverter::of)
                                                     .toList()));
         } else {
             out().println(
@@ -120,6 +125,8 @@ final class HealthCommand extends ClientCommand {
                                     + ": "
                                     + (isHealthy(health) ? health.getDetail() : health.getTitle()));
             health.getFindingsList().forEach(finding -> out().println(line(finding)));
+            health.getNoticesList()
+                    .forEach(notice -> out().println("  note: " + notice.getTitle()));
             if (!isHealthy(health)) {
                 out().println(
                                 (health.getReady() ? "ready" : "not ready")

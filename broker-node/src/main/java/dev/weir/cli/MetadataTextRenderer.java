@@ -72,21 +72,32 @@ final class MetadataTextRenderer {
     }
 
     private static String partition(PartitionDescription partition) {
-        return "partition %d: leader %s, epoch %d, replicas %s, in sync %s"
+        return "partition %d: leader %s, epoch %d, replicas %s, in sync %s%s"
                 .formatted(
                         partition.getPartition(),
                         partition.hasLeader() ? partition.getLeader() : "none",
                         partition.getLeaderEpoch(),
                         partition.getReplicasList(),
-                        partition.getIsrList());
+                        partition.getIsrList(),
+                        partition.getTargetReplicasCount() == 0
+                                ? ""
+                                : ", target replicas " + partition.getTargetReplicasList());
     }
 
     private static String broker(BrokerDescription broker) {
-        return "node %d at %s: %s"
+        var membership =
+                switch (broker.getMembership()) {
+                    case MEMBERSHIP_JOINING -> ", joining";
+                    case MEMBERSHIP_DECOMMISSIONING -> ", decommissioning";
+                    case MEMBERSHIP_DECOMMISSIONED -> ", decommissioned";
+                    case MEMBERSHIP_ACTIVE, MEMBERSHIP_UNSPECIFIED, UNRECOGNIZED -> "";
+                };
+        return "node %d at %s: %s%s"
                 .formatted(
                         broker.getNodeId(),
                         broker.getAddress(),
-                        broker.getFenced() ? "fenced" : "serving");
+                        broker.getFenced() ? "fenced" : "serving",
+                        membership);
     }
 
     private static String config(ScopedConfig config) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 
 import dev.weir.api.v1.BrokerDescription;
+import dev.weir.api.v1.Membership;
 import dev.weir.api.v1.MetadataChange;
 import dev.weir.api.v1.MetadataImage;
 import dev.weir.api.v1.PartitionChange;
@@ -59,6 +60,21 @@ class MetadataTextRendererTest {
                 .isEqualTo("topic/orders: retention.ms reset to its default");
         assertThat(change(any().setConfigChanged(config.setValue("5"))))
                 .isEqualTo("topic/orders: retention.ms=5");
+    }
+
+    @Test
+    void showsTargetReplicasAndMembership() {
+        var partition = PartitionDescription.newBuilder().addTargetReplicas(4);
+        var broker =
+                BrokerDescription.newBuilder().setMembership(Membership.MEMBERSHIP_DECOMMISSIONING);
+
+        assertThat(
+                        change(
+                                any().setPartitionChanged(
+                                                PartitionChange.newBuilder()
+                                                        .setPartition(partition))))
+                .endsWith(", target replicas [4]");
+        assertThat(change(any().setBrokerChanged(broker))).endsWith("serving, decommissioning");
     }
 
     @Test

@@ -3,6 +3,7 @@ package dev.weir.broker.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.health.core.ClusterNotice;
 import dev.weir.broker.problem.core.HealthCode;
 
 import org.junit.jupiter.api.Test;
@@ -17,6 +18,7 @@ import java.util.Locale;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Checks that the alert rules and the dashboard use only existing metrics and health codes, and
 /// that every alert has a `promtool` test and a section in the runbook.
@@ -70,7 +72,11 @@ class AlertsTest {
                         matches(
                                 "(?m)^\\| `([A-Z_]+)` ",
                                 Files.readString(ROOT.resolve("docs/guides/health.md"))))
-                .containsExactlyInAnyOrderElementsOf(codes);
+                .containsExactlyInAnyOrderElementsOf(
+                        Stream.concat(
+                                        codes.stream(),
+                                        Stream.of(ClusterNotice.Code.values()).map(Enum::name))
+                                .toList());
     }
 
     @Test

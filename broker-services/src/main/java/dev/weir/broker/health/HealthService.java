@@ -19,6 +19,7 @@ import dev.weir.broker.status.core.NodeReport.ProcessInfo;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.BrokerMembership;
 
 import org.jspecify.annotations.Nullable;
 
@@ -52,6 +53,7 @@ public final class HealthService {
     /// @param process empty if it did not respond
     public record Node(
             BrokerState state,
+            BrokerMembership membership,
             OptionalLong fencedSinceMs,
             boolean isController,
             boolean isVoter,
@@ -202,6 +204,7 @@ public final class HealthService {
             described.add(
                     new Node(
                             broker,
+                            facts.image().brokers().membership(id),
                             incidents.fencedSince(id),
                             facts.leaderId().equals(OptionalInt.of(id)),
                             voters.contains(id),

@@ -222,6 +222,11 @@ public enum NodeMetric {
             "weir_metadata_image_offset",
             "gauge",
             "Offset of the latest cluster metadata that this node has."),
+    FEATURE_LEVEL(
+            "weir_metadata_feature_level",
+            "gauge",
+            "Feature level of the cluster according to this node's metadata. `weir cluster upgrade"
+                + " --finalize` raises it."),
     METADATA_APPLIED(
             "weir_metadata_followed_offset",
             "gauge",
@@ -270,7 +275,18 @@ public enum NodeMetric {
     CLUSTER_OUT_OF_SYNC(
             "weir_cluster_under_replicated_partitions",
             "gauge",
-            "Partitions in the cluster that have an out-of-sync replica or no leader."),
+            "Partitions in the cluster that have no leader, or fewer in-sync replicas than their"
+                + " replication factor. A new replica that a reassignment is still copying does not"
+                + " count as missing."),
+    CLUSTER_REASSIGNING(
+            "weir_cluster_reassigning_partitions",
+            "gauge",
+            "Partitions in the cluster whose reassignment is queued, running or blocked."),
+    CLUSTER_REASSIGNMENT_BLOCKED(
+            "weir_cluster_reassignment_blocked_partitions",
+            "gauge",
+            "Partitions in the cluster whose reassignment cannot finish until a node returns or an"
+                + " operator acts."),
     CLUSTER_FENCED(
             "weir_cluster_fenced_nodes",
             "gauge",

@@ -69,6 +69,7 @@ public final class TopicSearch {
     ///
     /// @param leaderless the number of offline partitions
     /// @param notInSync the number of offline or under-replicated partitions
+    /// @param reassigning the number of partitions that are being reassigned
     /// @param sizeBytes the size without replication; empty if none of the topic's logs has been
     ///   opened since its leader started
     /// @param groups the number of groups that consume the topic
@@ -78,6 +79,7 @@ public final class TopicSearch {
             int replicationFactor,
             int leaderless,
             int notInSync,
+            int reassigning,
             OptionalLong sizeBytes,
             long bytesPerSecond,
             OptionalLong lastWriteMs,
@@ -149,6 +151,7 @@ public final class TopicSearch {
     private static Row row(TopicImage topic, ClusterStatus clusterStatus) {
         int leaderless = 0;
         int notInSync = 0;
+        int reassigning = 0;
         long sizeBytes = -1;
         long bytesPerSecond = 0;
         long lastWriteMs = 0;
@@ -156,6 +159,7 @@ public final class TopicSearch {
             var state = topic.partitions().get(i);
             leaderless += state.leader().isEmpty() ? 1 : 0;
             notInSync += state.leader().isEmpty() || state.isUnderReplicated() ? 1 : 0;
+            reassigning += state.isReassigning() ? 1 : 0;
             var led = clusterStatus.partitions().get(new TopicIdPartition(topic.topicId(), i));
             if (led != null) {
                 sizeBytes = Math.max(0, sizeBytes) + led.sizeBytes();
@@ -171,6 +175,7 @@ public final class TopicSearch {
                         : topic.partitions().getFirst().replicationFactor(),
                 leaderless,
                 notInSync,
+                reassigning,
                 sizeBytes < 0 ? OptionalLong.empty() : OptionalLong.of(sizeBytes),
                 bytesPerSecond,
                 lastWriteMs == 0 ? OptionalLong.empty() : OptionalLong.of(lastWriteMs),

@@ -234,8 +234,10 @@ public final class ExplainGrpcHandler extends ExplainServiceGrpc.ExplainServiceI
     private <A> CompletionStage<A> explainLocally(
             Partition replica, PartitionErrors errors, Explainer<A> explainer) {
         return replica.report()
+                .thenCombine(sizeIfReassigning(replica), LocalState::new)
                 .thenComposeAsync(
-                        report -> {
+                        local -> {
+                            var report = local.report();
                             var role = report.role();
                             if (role.leaderId() != context.nodeId()) {
                                 throw new ApiException(
@@ -249,11 +251,22 @@ public final class ExplainGrpcHandler extends ExplainServiceGrpc.ExplainServiceI
                                             report,
                                             flushMs,
                                             context.clockWarning().get(),
-                                            replica.status().isCorrupt());
+                                            replica.status().isCorrupt(),
+                                            local.sizeBytes());
                             return explainer.explainOnLeader(
                                     replica, facts(replica.id(), leaderReport), report);
                         },
                         context.metadata().pool());
+    }
+
+    private record LocalState(ReplicaDiagnostics report, long sizeBytes) {}
+
+    private CompletableFuture<Long> sizeIfReassigning(Partition replica) {
+        var topics = context.metadata().metadata().image().topics();
+        return topics.reassigning().contains(replica.id())
+                ? replica.usage()
+                        .thenApply(usage -> usage.map(Partition.Usage::sizeBytes).orElse(0L))
+                : CompletableFuture.completedFuture(0L);
     }
 
     private PartitionFacts facts(TopicIdPartition id, LeaderReport leader) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc.admin;
 
+import dev.weir.api.v1.ClusterNotice;
 import dev.weir.api.v1.Compression;
 import dev.weir.api.v1.ExplainClusterResponse;
 import dev.weir.api.v1.ExplainGroupResponse;
@@ -48,7 +49,7 @@ record ExplainMessages(int nodeId) {
                         .setPartition(description(facts))
                         .setNodeId(nodeId)
                         .setMetadataOffset(facts.image().offset());
-        if (facts.leader() instanceof LeaderReport.Available(var report, _, _, _)) {
+        if (facts.leader() instanceof LeaderReport.Available(var report, _, _, _, _)) {
             message.setLogEndOffset(report.logEndOffset());
             report.replicas().forEach(replica -> message.addReplicas(progress(replica)));
         }
@@ -148,6 +149,14 @@ record ExplainMessages(int nodeId) {
             }
             message.addFindings(findingMessage);
         }
+        for (var notice : health.notices()) {
+            message.addNotices(
+                    ClusterNotice.newBuilder()
+                            .setCode(notice.code().name())
+                            .setTitle(notice.title())
+                            .setDetail(notice.detail())
+                            .setCommand(notice.command()));
+        }
         return message.build();
     }
 
@@ -171,7 +180,7 @@ record ExplainMessages(int nodeId) {
     private static PartitionDescription description(PartitionFacts facts) {
         var message =
                 MetadataImageMessages.partition(facts.partition(), facts.state(), facts.image());
-        if (facts.leader() instanceof LeaderReport.Available(var report, _, _, _)) {
+        if (facts.leader() instanceof LeaderReport.Available(var report, _, _, _, _)) {
             message.setLogStartOffset(report.logStartOffset())
                     .setHighWatermark(report.highWatermark());
         }

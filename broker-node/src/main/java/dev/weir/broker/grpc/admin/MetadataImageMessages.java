@@ -137,7 +137,7 @@ public final class MetadataImageMessages {
                 .build();
     }
 
-    static Membership membership(BrokerMembership membership) {
+    public static Membership membership(BrokerMembership membership) {
         return switch (membership) {
             case JOINING -> Membership.MEMBERSHIP_JOINING;
             case ACTIVE -> Membership.MEMBERSHIP_ACTIVE;

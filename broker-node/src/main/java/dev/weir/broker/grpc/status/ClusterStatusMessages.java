@@ -13,6 +13,7 @@ import dev.weir.api.v1.ProgressSample;
 import dev.weir.api.v1.SearchGroupsResponse;
 import dev.weir.api.v1.SearchTopicsResponse;
 import dev.weir.api.v1.TopicRow;
+import dev.weir.broker.grpc.admin.MetadataImageMessages;
 import dev.weir.broker.grpc.group.GroupDescriptionMessages;
 import dev.weir.broker.health.HealthService;
 import dev.weir.broker.status.ClusterStatusService;
@@ -42,6 +43,7 @@ final class ClusterStatusMessages {
                         .setAddress(registration.clientEndpoint().toString())
                         .setRack(registration.rack().orElse(""))
                         .setServing(!node.state().isFenced())
+                        .setMembership(MetadataImageMessages.membership(node.membership()))
                         .setController(node.isController())
                         .setVoter(node.isVoter())
                         .setLeaderships(node.leaderships())
@@ -87,6 +89,7 @@ final class ClusterStatusMessages {
                             .setReplicationFactor(row.replicationFactor())
                             .setOfflinePartitions(row.leaderless())
                             .setUnderReplicatedPartitions(row.notInSync())
+                            .setReassigningPartitions(row.reassigning())
                             .setBytesPerSecond(row.bytesPerSecond())
                             .setGroups(row.groups());
             row.sizeBytes().ifPresent(message::setSizeBytes);

@@ -7,6 +7,8 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.MetadataHistoryEntry;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.BrokerFenced;
+import dev.weir.metadata.record.BrokerMembership;
+import dev.weir.metadata.record.BrokerMembershipChanged;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRemoved;
 import dev.weir.metadata.record.BrokerShutdownStarted;
@@ -21,6 +23,7 @@ import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.RecordsDeleted;
+import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
 
@@ -45,7 +48,16 @@ public record ChangeDescription(
     public static Optional<ChangeDescription> of(MetadataHistoryEntry change) {
         var records = change.batch().records();
         var actor = actor(change.batch().author());
-        var first = records.getFirst();
+        var removal = removal(actor, change);
+        if (removal.isPresent()) {
+            return removal;
+        }
+        // A membership change may only accompany another change, such as a registration.
+        var first =
+                records.stream()
+                        .filter(record -> !(record instanceof BrokerMembershipChanged))
+                        .findFirst()
+                        .orElse(records.getFirst());
         return switch (first) {
             case TopicCreated(var id, var name) ->
                     change.after()
@@ -68,8 +80,52 @@ public record ChangeDescription(
                     name(deleted.topicId(), change)
                             .map(name -> topic(actor + " deleted records from " + name, name));
             case PartitionChanged _ -> PartitionChangeSummary.of(records, change);
-            default -> ofNode(actor, first, change.before());
+            case ReplicasChanged _ -> ReassignmentChangeSummary.of(actor, change);
+            case BrokerMembershipChanged changed -> membership(actor, changed, change.before());
+            default -> ofNode(first, change.before());
         };
+    }
+
+    /// Describes a batch that unregisters nodes. Such a batch first removes their configuration.
+    private static Optional<ChangeDescription> removal(String actor, MetadataHistoryEntry change) {
+        var removed = new ArrayList<Integer>();
+        for (var record : change.batch().records()) {
+            if (record instanceof BrokerRemoved(int node, _)) {
+                removed.add(node);
+            }
+        }
+        if (removed.isEmpty()) {
+            return Optional.empty();
+        }
+        boolean isDecommissioned =
+                removed.stream()
+                        .allMatch(
+                                node ->
+                                        change.before().brokers().membership(node)
+                                                == BrokerMembership.DECOMMISSIONED);
+        var text =
+                actor
+                        + " removed "
+                        + (isDecommissioned ? "the decommissioned " : "")
+                        + FindingText.nodes(removed);
+        return Optional.of(new ChangeDescription(text, "", List.of(), List.copyOf(removed)));
+    }
+
+    private static Optional<ChangeDescription> membership(
+            String actor, BrokerMembershipChanged changed, ClusterImage before) {
+        int node = changed.nodeId();
+        var text =
+                switch (changed.membership()) {
+                    case JOINING -> "Node " + node + " began joining";
+                    case ACTIVE ->
+                            before.brokers().membership(node).isLeaving()
+                                    ? actor + " cancelled the decommission of node " + node
+                                    : "Node " + node + " finished joining";
+                    case DECOMMISSIONING -> actor + " started to decommission node " + node;
+                    case DECOMMISSIONED ->
+                            "Node " + node + " was decommissioned and can be switched off";
+                };
+        return node(text, node);
     }
 
     private static String actor(Optional<MetadataChangeAuthor> author) {
@@ -208,8 +264,7 @@ public record ChangeDescription(
                 .map(TopicImage::name);
     }
 
-    private static Optional<ChangeDescription> ofNode(
-            String actor, MetadataRecord record, ClusterImage before) {
+    private static Optional<ChangeDescription> ofNode(MetadataRecord record, ClusterImage before) {
         return switch (record) {
             case BrokerRegistered(var registration) -> {
                 int node = registration.nodeId();
@@ -220,7 +275,7 @@ public record ChangeDescription(
             case BrokerUnfenced(int node, _) -> node("Node " + node + " was unfenced", node);
             case BrokerShutdownStarted(int node, _) ->
                     node("Node " + node + " began shutting down", node);
-            case BrokerRemoved(int node, _) -> node(actor + " removed node " + node, node);
+
             case DirectoryFailed(int node, _) ->
                     node("A data directory of node " + node + " failed", node);
             case DirectoryRestored(int node, _) ->

@@ -44,6 +44,20 @@ public final class FindingText {
         return count == 1 ? "1 record" : count + " records";
     }
 
+    /// Formats a size in decimal units, such as `512 B`, `1.5 MB` or `33 GB`.
+    public static String bytes(long bytes) {
+        var units = List.of("B", "kB", "MB", "GB", "TB", "PB");
+        double value = (double) bytes;
+        int unit = 0;
+        while (value >= 999.5 && unit < units.size() - 1) {
+            value /= 1_000;
+            unit++;
+        }
+        return unit > 0 && value < 9.95
+                ? String.format(Locale.ROOT, "%.1f %s", value, units.get(unit))
+                : Math.round(value) + " " + units.get(unit);
+    }
+
     /// Formats a duration, such as `800 ms`, `2.5 s`, `17 min`, `5 h` or `6 days`.
     public static String duration(long ms) {
         if (ms < 1_000) {

@@ -14,8 +14,13 @@ public sealed interface LeaderReport {
     /// @param clockWarning why the node's clock is considered unreliable, which suspends time-based
     ///   retention; empty if it is reliable
     /// @param isCorrupt whether the leader's log has corrupt data
+    /// @param sizeBytes the size of the leader's log; 0 unless the partition is being reassigned
     record Available(
-            ReplicaDiagnostics report, long oldestFlushMs, String clockWarning, boolean isCorrupt)
+            ReplicaDiagnostics report,
+            long oldestFlushMs,
+            String clockWarning,
+            boolean isCorrupt,
+            long sizeBytes)
             implements LeaderReport {}
 
     /// The partition has no leader, or the leader did not respond.

@@ -7,6 +7,7 @@ import dev.weir.metadata.image.MetadataHistoryEntry;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionState;
+import dev.weir.metadata.record.ReplicasChanged;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -32,8 +33,15 @@ final class PartitionChangeSummary {
             List<MetadataRecord> records, MetadataHistoryEntry change) {
         var summary = new PartitionChangeSummary();
         for (var record : records) {
-            if (record instanceof PartitionChanged changed) {
-                var id = new TopicIdPartition(changed.topicId(), changed.partition());
+            var id =
+                    switch (record) {
+                        case PartitionChanged changed ->
+                                new TopicIdPartition(changed.topicId(), changed.partition());
+                        case ReplicasChanged changed ->
+                                new TopicIdPartition(changed.topicId(), changed.partition());
+                        default -> null;
+                    };
+            if (id != null) {
                 var name = ChangeDescription.name(id.topicId(), change);
                 var before = change.before().topics().partition(id);
                 var after = change.after().topics().partition(id);
@@ -64,17 +72,20 @@ final class PartitionChangeSummary {
                 leaderless.add(name);
             }
         }
-        // ISR changes of internal topics would only clutter the history.
+        // ISR changes of internal topics would only clutter the history, and so would those
+        // that are normal steps of a reassignment.
         boolean isInternal = TopicNameValidator.isInternal(topic);
         for (int node : before.isr()) {
-            if (!isInternal && !after.isr().contains(node)) {
+            if (!isInternal && !after.isr().contains(node) && after.replicas().contains(node)) {
                 isrShrunk.add(name);
                 removedReplicas.add(node);
                 isRelevant = true;
             }
         }
         for (int node : after.isr()) {
-            if (!isInternal && !before.isr().contains(node)) {
+            if (!isInternal
+                    && !before.isr().contains(node)
+                    && !after.addedReplicas().contains(node)) {
                 isrExpanded.add(name);
                 addedReplicas.add(node);
                 isRelevant = true;

@@ -43,9 +43,9 @@ public record PartitionFacts(
                 .orElse("an unknown address");
     }
 
-    /// Returns the node IDs of the replicas outside the ISR, in ascending order.
+    /// Returns the node IDs of the original replicas outside the ISR, in ascending order.
     List<Integer> outOfSync() {
-        return state().replicas().stream()
+        return state().originalReplicas().stream()
                 .filter(node -> !state().isr().contains(node))
                 .sorted()
                 .toList();

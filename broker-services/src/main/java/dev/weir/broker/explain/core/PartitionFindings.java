@@ -10,6 +10,7 @@ import dev.weir.replica.core.ReplicaRole;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /// Diagnoses why a partition is unavailable, under-replicated or slow to commit, for `weir explain
 /// partition`.
@@ -23,8 +24,19 @@ public final class PartitionFindings {
 
     /// Returns the findings for a partition, most important first. The list is never empty.
     public static List<Finding> of(PartitionFacts facts) {
-        var problems = problems(facts);
-        return problems.isEmpty() ? List.of(healthy(facts)) : problems;
+        var findings = new ArrayList<>(problems(facts));
+        var reassignment =
+                facts.state().isReassigning()
+                        ? Optional.of(ReassignmentFindings.of(facts))
+                        : Optional.<Finding>empty();
+        if (findings.isEmpty()
+                && reassignment
+                        .filter(each -> each.code() == FindingCode.REASSIGNMENT_BLOCKED)
+                        .isEmpty()) {
+            findings.add(healthy(facts));
+        }
+        reassignment.ifPresent(findings::add);
+        return findings;
     }
 
     /// Returns the partition's problems, most important first, or an empty list if it is healthy.
@@ -39,9 +51,18 @@ public final class PartitionFindings {
             findings.add(LeaderlessFindings.of(facts));
         }
         for (var node : facts.state().replicas()) {
-            ReplicaFindings.of(facts, node).ifPresent(findings::add);
+            ReplicaFindings.of(facts, node)
+                    .filter(finding -> !isNormalCatchUp(facts, node, finding))
+                    .ifPresent(findings::add);
         }
         return findings;
+    }
+
+    /// A replica that a reassignment has added is expected to be behind.
+    private static boolean isNormalCatchUp(PartitionFacts facts, int node, Finding finding) {
+        return facts.state().addedReplicas().contains(node)
+                && (finding.code() == FindingCode.REPLICA_CATCHING_UP
+                        || finding.code() == FindingCode.REPLICA_JOINING);
     }
 
     private static void addLeaderFindings(PartitionFacts facts, List<Finding> findings) {
@@ -72,14 +93,20 @@ public final class PartitionFindings {
 
     private static Finding healthy(PartitionFacts facts) {
         var state = facts.state();
+        String replicas;
+        if (state.isReassigning()) {
+            replicas = ", all original replicas are in sync";
+        } else if (state.replicationFactor() == 1) {
+            replicas = " and the only replica";
+        } else {
+            replicas = ", all " + state.replicationFactor() + " replicas are in sync";
+        }
         return Finding.of(
                 FindingCode.HEALTHY,
                 List.of(),
                 FindingText.nodes(List.of(state.leader().orElseThrow()))
                         + " is the leader"
-                        + (state.replicationFactor() == 1
-                                ? " and the only replica"
-                                : ", all " + state.replicationFactor() + " replicas are in sync")
+                        + replicas
                         + ", and commits are not delayed");
     }
 

@@ -154,7 +154,7 @@ final class AddressFindings {
     private static Map<Integer, Set<Integer>> observersByTarget(
             ClusterFacts facts, Listener listener) {
         var observers = new HashMap<Integer, Set<Integer>>();
-        for (var report : facts.clusterStatus().nodes().values()) {
+        for (var report : facts.memberReports()) {
             for (var peer : report.diagnostics().unreachable()) {
                 if (peer.listener() == listener
                         && peer.durationMs() >= UNREACHABLE_THRESHOLD_MS

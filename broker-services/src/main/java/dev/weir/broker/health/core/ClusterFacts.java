@@ -3,12 +3,15 @@ package dev.weir.broker.health.core;
 
 import dev.weir.broker.status.core.ClusterStatus;
 import dev.weir.broker.status.core.LagTrend;
+import dev.weir.broker.status.core.NodeReport;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
+import dev.weir.metadata.record.BrokerMembership;
+import dev.weir.metadata.record.PartitionState;
 
 import java.util.List;
 import java.util.Map;
@@ -46,9 +49,28 @@ public record ClusterFacts(
         return image.brokers().broker(id).map(BrokerState::isFenced).orElse(true);
     }
 
-    /// Returns the unfenced nodes in the order of their ids.
+    /// Returns the registered nodes in the order of their ids, except for decommissioned ones.
+    /// Nothing depends on those, so their faults are not reported.
+    List<BrokerState> members() {
+        return image.brokers().all().stream()
+                .filter(broker -> !isDecommissioned(broker.nodeId()))
+                .toList();
+    }
+
+    /// Returns the reports that arrived, except for those of decommissioned nodes.
+    List<NodeReport> memberReports() {
+        return clusterStatus.nodes().values().stream()
+                .filter(report -> !isDecommissioned(report.nodeId()))
+                .toList();
+    }
+
+    private boolean isDecommissioned(int id) {
+        return image.brokers().membership(id) == BrokerMembership.DECOMMISSIONED;
+    }
+
+    /// Returns the unfenced [#members].
     List<BrokerState> unfenced() {
-        return image.brokers().all().stream().filter(broker -> !broker.isFenced()).toList();
+        return members().stream().filter(broker -> !broker.isFenced()).toList();
     }
 
     /// Returns whether a node's report arrived.
@@ -56,8 +78,10 @@ public record ClusterFacts(
         return clusterStatus.nodes().containsKey(id);
     }
 
-    int minInsync(TopicImage topic) {
-        int replicas = topic.partitions().getFirst().replicationFactor();
+    /// Returns the ISR size that acks=all requires. It can differ between the partitions of a
+    /// topic, for example while its replication factor changes.
+    int minInsync(TopicImage topic, PartitionState state) {
+        int replicas = state.replicationFactor();
         long configured =
                 configs.forTopic(ConfigKeys.MIN_INSYNC_REPLICAS, topic.topicId(), replicas)
                         .number();

@@ -8,10 +8,13 @@ import java.util.Optional;
 /// summary counts. Unknown values are empty, never zero. Immutable.
 ///
 /// @param isReady whether the next node of a rolling restart may be stopped: every node is unfenced
-///   and reachable, every voter is in contact, every replica is in sync, and no finding is `BROKEN`
+///   and reachable, every voter is in contact, no partition is under-replicated, and no finding is
+///   `BROKEN`
 /// @param title a short summary of the result
 /// @param detail what still works, or what is unknown
 /// @param findings sorted with those that need an operator first, then by severity
+/// @param notices planned operations and recommended steps; empty if the evaluating node's metadata
+///   may be out of date
 /// @param metadataOffset the offset of the image that was evaluated
 /// @param quorum empty if no active controller responded
 /// @param counts empty if the evaluating node's metadata may be out of date
@@ -22,6 +25,7 @@ public record ClusterHealth(
         String title,
         String detail,
         List<ClusterFinding> findings,
+        List<ClusterNotice> notices,
         long metadataOffset,
         Optional<QuorumHealth> quorum,
         Optional<Counts> counts,
@@ -39,12 +43,21 @@ public record ClusterHealth(
         UNKNOWN
     }
 
-    /// The numbers of unhealthy partitions and fenced nodes.
+    /// The numbers of unhealthy partitions, fenced nodes and reassignments.
     ///
     /// @param offline partitions without a leader
     /// @param underMinIsr partitions that have a leader and reject writes with acks=all
-    /// @param outOfSync partitions without a leader or with a replica out of sync
-    public record Counts(int offline, int underMinIsr, int outOfSync, int fencedNodes) {}
+    /// @param outOfSync partitions without a leader or with fewer in-sync replicas than their
+    ///   replication factor
+    /// @param reassigning partitions with a queued, running or blocked reassignment
+    /// @param blocked the part of `reassigning` that is blocked
+    public record Counts(
+            int offline,
+            int underMinIsr,
+            int outOfSync,
+            int fencedNodes,
+            int reassigning,
+            int blocked) {}
 
     /// The lag of the consumer groups, excluding abandoned ones.
     ///

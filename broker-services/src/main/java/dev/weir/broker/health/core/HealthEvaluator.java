@@ -53,6 +53,7 @@ public final class HealthEvaluator {
     private final Optional<QuorumHealth> quorum;
     private final boolean isMetadataCurrent;
     private final UnhealthyPartitionFindings partitions;
+    private final BlockedReassignmentFindings reassignments;
     private final LaggingGroups groups;
     private final List<ClusterFinding> findings = new ArrayList<>();
 
@@ -62,6 +63,7 @@ public final class HealthEvaluator {
         isMetadataCurrent =
                 quorum.isPresent() && facts.image().offset() >= quorum.get().metadataOffset();
         partitions = UnhealthyPartitionFindings.of(facts, quorum.isPresent());
+        reassignments = BlockedReassignmentFindings.of(facts.image());
         groups = LaggingGroups.of(facts);
     }
 
@@ -74,11 +76,12 @@ public final class HealthEvaluator {
 
     private void collectFindings() {
         findings.addAll(QuorumFindings.of(facts, quorum));
-        Stream.concat(partitions.findings().stream(), NodeFindings.of(facts, quorum).stream())
+        Stream.of(partitions.findings(), NodeFindings.of(facts, quorum), reassignments.findings())
+                .flatMap(List::stream)
                 .map(finding -> isMetadataCurrent ? finding : finding.asLastKnown())
                 .forEach(findings::add);
         findings.addAll(AddressFindings.of(facts));
-        for (var report : facts.clusterStatus().nodes().values()) {
+        for (var report : facts.memberReports()) {
             findings.addAll(NodeReportFindings.of(facts, report));
         }
         if (partitions.underMinIsr() > 0) {
@@ -107,12 +110,15 @@ public final class HealthEvaluator {
 
     private ClusterHealth result() {
         var status = status();
+        int reassigning = facts.image().topics().reassigning().size();
         var counts =
                 new ClusterHealth.Counts(
                         partitions.leaderless(),
                         partitions.underMinIsr(),
                         facts.unhealthyPartitions().size(),
-                        NodeFindings.fenced(facts).size());
+                        NodeFindings.fenced(facts).size(),
+                        reassigning,
+                        reassignments.blocked());
         var lag = new ClusterHealth.Lag(groups.maxLagMs(), groups.growing());
         return new ClusterHealth(
                 status,
@@ -120,6 +126,9 @@ public final class HealthEvaluator {
                 title(status),
                 detail(),
                 List.copyOf(findings),
+                isMetadataCurrent
+                        ? ClusterNotices.of(facts.image(), reassigning - reassignments.blocked())
+                        : List.of(),
                 facts.image().offset(),
                 quorum,
                 isMetadataCurrent ? Optional.of(counts) : Optional.empty(),
@@ -197,7 +206,11 @@ public final class HealthEvaluator {
                 FindingText.count(responding)
                         + (responding == 1 ? " node is serving" : " nodes are serving");
         if (findings.isEmpty()) {
-            return nodes + ", every replica is in sync, and " + lagDetail();
+            return nodes
+                    + (facts.image().topics().reassigning().isEmpty()
+                            ? ", every replica is in sync, and "
+                            : ", no partition is under-replicated, and ")
+                    + lagDetail();
         }
         long all = facts.image().topics().partitionCount();
         if (partitions.leaderless() > 0) {

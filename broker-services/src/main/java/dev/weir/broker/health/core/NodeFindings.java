@@ -24,7 +24,7 @@ final class NodeFindings {
         if (!fenced.isEmpty()) {
             findings.add(down(fenced, facts, quorum));
         }
-        for (var broker : facts.image().brokers().all()) {
+        for (var broker : facts.members()) {
             int failed = broker.failedDirectories().size();
             if (failed > 0) {
                 findings.add(
@@ -44,7 +44,7 @@ final class NodeFindings {
     }
 
     static List<Integer> fenced(ClusterFacts facts) {
-        return facts.image().brokers().all().stream()
+        return facts.members().stream()
                 .filter(BrokerState::isFenced)
                 .map(BrokerState::nodeId)
                 .toList();

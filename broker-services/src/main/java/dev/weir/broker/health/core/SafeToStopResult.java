@@ -4,6 +4,8 @@ package dev.weir.broker.health.core;
 import dev.weir.broker.explain.core.FindingText;
 import dev.weir.metadata.record.PartitionState;
 
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 
 /// Indicates whether a node can be stopped safely during a rolling restart.
@@ -35,46 +37,66 @@ public record SafeToStopResult(boolean safeToStop, String reason) {
         if (facts.isFenced(nodeId)) {
             return new SafeToStopResult(true, "it is already fenced");
         }
+        return ofPartitions(nodeId, facts);
+    }
+
+    private static SafeToStopResult ofPartitions(int nodeId, ClusterFacts facts) {
         int soleReplicas = 0;
+        int incoming = 0;
         for (var topic : facts.image().topics().all()) {
-            if (topic.partitions().isEmpty()) {
-                continue;
-            }
-            int needed = facts.minInsync(topic);
+            // Resolving the setting for each of thousands of partitions would be slow.
+            var minInsyncByFactor = new HashMap<Integer, Integer>();
             for (int i = 0; i < topic.partitions().size(); i++) {
                 var state = topic.partitions().get(i);
+                if (state.targetReplicas().contains(nodeId)
+                        && !state.originalReplicas().contains(nodeId)) {
+                    incoming++;
+                }
                 if (!state.isr().contains(nodeId)) {
                     continue;
                 }
+                int needed =
+                        minInsyncByFactor.computeIfAbsent(
+                                state.replicationFactor(), _ -> facts.minInsync(topic, state));
                 long others =
                         state.isr().stream()
                                 .filter(id -> id != nodeId && facts.hasResponded(id))
                                 .count();
-                if (state.replicationFactor() == 1) {
+                if (others == 0 && state.replicas().size() == 1) {
                     soleReplicas++;
                 } else if (others == 0 || (others < needed && state.isr().size() >= needed)) {
                     return new SafeToStopResult(
                             false,
-                            topic.name()
-                                    + "-"
-                                    + i
-                                    + " needs it"
-                                    + describeCondition(nodeId, state, facts)
-                                    + ": writes require "
-                                    + needed
-                                    + " of its "
-                                    + state.replicationFactor()
-                                    + " replicas");
+                            "%s-%d needs it%s: writes require %d of its %d replicas"
+                                    .formatted(
+                                            topic.name(),
+                                            i,
+                                            describeCondition(nodeId, state, facts),
+                                            needed,
+                                            state.replicationFactor() == 1
+                                                    ? state.replicas().size()
+                                                    : state.replicationFactor()));
                 }
             }
         }
-        return new SafeToStopResult(
-                true,
-                soleReplicas == 0
-                        ? ""
-                        : FindingText.partitions(soleReplicas)
-                                + (soleReplicas == 1 ? " has its" : " have their")
-                                + " only replica on this node");
+        return new SafeToStopResult(true, caveat(soleReplicas, incoming));
+    }
+
+    private static String caveat(int soleReplicas, int incoming) {
+        var caveats = new ArrayList<String>();
+        if (soleReplicas > 0) {
+            caveats.add(
+                    FindingText.partitions(soleReplicas)
+                            + (soleReplicas == 1 ? " has its" : " have their")
+                            + " only replica on this node");
+        }
+        if (incoming > 0) {
+            caveats.add(
+                    "the reassignment of "
+                            + FindingText.partitions(incoming)
+                            + " to this node pauses until it returns");
+        }
+        return String.join("; ", caveats);
     }
 
     private static String describeCondition(int nodeId, PartitionState state, ClusterFacts facts) {

@@ -87,7 +87,7 @@ record UnhealthyPartitionFindings(
             withSingleIsr += state.isr().size() == 1 && state.replicationFactor() > 1 ? 1 : 0;
             if (state.leader().isEmpty()) {
                 leaderless.add(topic, id, state, each.getValue());
-            } else if (state.isr().size() < facts.minInsync(topic)) {
+            } else if (state.isr().size() < facts.minInsync(topic, state)) {
                 underMinIsr.add(topic, id, state, each.getValue());
             } else if (state.replicas().stream()
                     .anyMatch(node -> !state.isr().contains(node) && !facts.isFenced(node))) {
@@ -134,7 +134,7 @@ record UnhealthyPartitionFindings(
     private static ClusterFinding underMinIsr(Category category, ClusterFacts facts) {
         var example = category.example();
         int inSync = example.state().isr().size();
-        int needed = facts.minInsync(example.topic());
+        int needed = facts.minInsync(example.topic(), example.state());
         return ClusterFinding.broken(
                         HealthCode.PARTITIONS_UNDER_MIN_ISR,
                         Subject.topic(example.topic().name()),

@@ -42,6 +42,7 @@ public enum HealthCode {
     REPLICAS_OFFLINE,
     REPLICAS_CORRUPT,
     REPLICAS_AHEAD,
+    REASSIGNMENTS_BLOCKED,
 
     // Retention.
     TOPIC_DEFAULTS_DIFFER,

@@ -30,6 +30,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /// Builds the [PartitionFacts] of partition `t-0`, which has replicas on nodes 1, 2 and 3. The
 /// partition is healthy until a test changes it: node 1 is the leader, all replicas are in sync,
@@ -45,6 +46,12 @@ final class PartitionScenario {
     List<Integer> isr = NODES;
     List<Integer> elr = List.of();
     List<Integer> recovering = List.of();
+
+    /// The replicas that a reassignment has added. Nodes 4 and 5 are registered for this purpose.
+    List<Integer> added = List.of();
+
+    List<Integer> target = List.of();
+    long sizeBytes;
     long deletedBelow;
     boolean hasController = true;
     Optional<String> leaderUnavailableCause = Optional.empty();
@@ -136,7 +143,11 @@ final class PartitionScenario {
                         .orElseGet(
                                 () ->
                                         new LeaderReport.Available(
-                                                report(), oldestFlushMs, clockWarning, isCorrupt));
+                                                report(),
+                                                oldestFlushMs,
+                                                clockWarning,
+                                                isCorrupt,
+                                                sizeBytes));
         return new PartitionFacts(
                 image,
                 image.topics().topic(TOPIC).orElseThrow(),
@@ -153,7 +164,7 @@ final class PartitionScenario {
 
     private ClusterImage image() {
         var records = new ArrayList<MetadataRecord>();
-        for (int node : NODES) {
+        for (int node : List.of(1, 2, 3, 4, 5)) {
             records.add(
                     new BrokerRegistered(
                             new BrokerRegistration(
@@ -169,13 +180,16 @@ final class PartitionScenario {
             records.add(new BrokerUnfenced(node, node));
         }
         records.add(new TopicCreated(TOPIC, "t"));
+        var all = Stream.concat(NODES.stream(), added.stream()).toList();
         records.add(
                 new PartitionCreated(
                         TOPIC,
                         0,
                         PartitionState.builder(
-                                        NODES,
-                                        NODES.stream().map(PartitionScenario::directory).toList())
+                                        all,
+                                        all.stream().map(PartitionScenario::directory).toList())
+                                .replicationFactor(NODES.size())
+                                .targetReplicas(target)
                                 .isr(isr)
                                 .elr(elr)
                                 .recovering(recovering)

@@ -4,6 +4,7 @@ package dev.weir.broker.health.core;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupSummary;
 import dev.weir.broker.problem.core.NodeProblem;
+import dev.weir.broker.status.OutageStartTracker;
 import dev.weir.broker.status.core.ClusterStatus;
 import dev.weir.broker.status.core.GroupLag.RecordPosition;
 import dev.weir.broker.status.core.LagTrend;
@@ -23,6 +24,8 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.BrokerMembership;
+import dev.weir.metadata.record.BrokerMembershipChanged;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerRemoved;
@@ -44,6 +47,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// Builds the [ClusterFacts] of a cluster with three voters and one partition, `t-0`. The cluster
 /// is healthy until a test changes it. Node 1 is the controller, leads the partition and evaluates
@@ -62,6 +66,7 @@ final class ClusterFactsBuilder {
         Endpoint internalAddress;
         boolean isRegistered = true;
         boolean isFenced;
+        int maxFeatureLevel = 1;
         boolean responds = true;
         boolean isComplete = true;
         boolean isGcOverloaded;
@@ -86,17 +91,37 @@ final class ClusterFactsBuilder {
     long controllerAheadBy;
     boolean hasKafkaGateway;
     OptionalInt partitionLeader = OptionalInt.of(1);
+    List<Integer> replicas = IDS;
+    List<Integer> added = List.of();
+    List<Integer> target = List.of();
     List<Integer> isr = IDS;
+
+    /// Records that are applied last.
+    final List<MetadataRecord> extraRecords = new ArrayList<>();
+
     long lastWriteMs = NOW_MS;
     final Map<Integer, Long> fencedSinceMs = new HashMap<>();
     final Map<String, LagTrend> trends = new HashMap<>();
 
-    private final List<Node> nodes = IDS.stream().map(Node::new).toList();
+    private final List<Node> nodes = new ArrayList<>(IDS.stream().map(Node::new).toList());
     private final List<GroupReport> groups = new ArrayList<>();
     private final Map<RecordPosition, Long> recordTimes = new HashMap<>();
 
     Node node(int id) {
         return nodes.get(id - 1);
+    }
+
+    /// Adds node 4, which is not a voter.
+    void addObserver() {
+        nodes.add(new Node(4));
+    }
+
+    void membership(int id, BrokerMembership membership) {
+        extraRecords.add(new BrokerMembershipChanged(id, new UUID(2, id), membership));
+    }
+
+    private List<Integer> nodeIds() {
+        return IntStream.rangeClosed(1, nodes.size()).boxed().toList();
     }
 
     /// Marks a node as stopped and fenced, and removes it from the ISR.
@@ -151,12 +176,15 @@ final class ClusterFactsBuilder {
 
     ClusterFacts build() {
         var image = image();
-        var unhealthy = new TreeMap<TopicIdPartition, Long>();
-        if (partitionLeader.isEmpty() || isr.size() < IDS.size()) {
-            unhealthy.put(PARTITION, 5_000L);
-        }
+        var tracker = new OutageStartTracker();
+        tracker.onSnapshot(image);
+        var unhealthy = new TreeMap<>(tracker.unhealthyPartitions());
+        unhealthy.replaceAll((_, _) -> 5_000L);
         var reports =
-                IDS.stream().filter(id -> node(id).responds).map(id -> report(id, image)).toList();
+                nodeIds().stream()
+                        .filter(id -> node(id).responds)
+                        .map(id -> report(id, image))
+                        .toList();
         return new ClusterFacts(
                 evaluatingNode,
                 image,
@@ -201,7 +229,7 @@ final class ClusterFactsBuilder {
 
     private ClusterImage image() {
         var records = new ArrayList<MetadataRecord>();
-        for (int id : IDS) {
+        for (int id : nodeIds()) {
             records.add(
                     new BrokerRegistered(
                             new BrokerRegistration(
@@ -213,18 +241,21 @@ final class ClusterFactsBuilder {
                                     Optional.empty(),
                                     List.of(new UUID(2, id)),
                                     1,
-                                    1)));
+                                    node(id).maxFeatureLevel)));
             if (!node(id).isFenced) {
                 records.add(new BrokerUnfenced(id, id));
             }
         }
         records.add(new TopicCreated(PARTITION.topicId(), "t"));
+        var all = Stream.concat(replicas.stream(), added.stream()).toList();
         records.add(
                 new PartitionCreated(
                         PARTITION.topicId(),
                         0,
                         PartitionState.builder(
-                                        IDS, IDS.stream().map(id -> new UUID(2, id)).toList())
+                                        all, all.stream().map(id -> new UUID(2, id)).toList())
+                                .replicationFactor(replicas.size())
+                                .targetReplicas(target)
                                 .isr(isr)
                                 .leader(partitionLeader)
                                 .leaderEpoch(3)
@@ -234,6 +265,7 @@ final class ClusterFactsBuilder {
         IDS.stream()
                 .filter(id -> !node(id).isRegistered)
                 .forEach(id -> records.add(new BrokerRemoved(id, id)));
+        records.addAll(extraRecords);
         return ClusterImage.EMPTY.with(records);
     }
 }

@@ -59,7 +59,7 @@ class HealthEvaluatorTest {
         assertThat(health.title()).isEqualTo("The cluster is healthy.");
         assertThat(health.findings()).isEmpty();
         assertThat(health.quorum().orElseThrow().spareVoters()).isOne();
-        assertThat(health.counts()).contains(new ClusterHealth.Counts(0, 0, 0, 0));
+        assertThat(health.counts()).contains(new ClusterHealth.Counts(0, 0, 0, 0, 0, 0));
         assertThat(health.lag()).contains(new ClusterHealth.Lag(0, 0));
     }
 
@@ -350,7 +350,7 @@ class HealthEvaluatorTest {
         cluster.node(2).responds = true;
 
         assertThat(health().title()).isEqualTo("1 partition rejects writes with acks=all.");
-        assertThat(health().counts()).contains(new ClusterHealth.Counts(0, 1, 1, 2));
+        assertThat(health().counts()).contains(new ClusterHealth.Counts(0, 1, 1, 2, 0, 0));
         assertThat(health().findings().getFirst().severity()).isEqualTo(Severity.BROKEN);
         assertThat(health().findings().getLast().detail()).contains("at the same time");
     }

@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.health.core;
+
+import dev.weir.broker.explain.core.FindingText;
+import dev.weir.broker.explain.core.ReassignmentFindings;
+import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.TopicImage;
+import dev.weir.metadata.record.BrokerMembership;
+import dev.weir.metadata.record.FeatureLevelSet;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// Derives the [ClusterNotice]s from the cluster metadata.
+final class ClusterNotices {
+
+    private static final int RECOMMENDED_REPLICATION_FACTOR = 3;
+
+    private ClusterNotices() {}
+
+    /// @param runningReassignments the number of reassignments that are not blocked
+    static List<ClusterNotice> of(ClusterImage image, int runningReassignments) {
+        var notices = new ArrayList<ClusterNotice>();
+        if (runningReassignments > 0) {
+            notices.add(
+                    new ClusterNotice(
+                            ClusterNotice.Code.REASSIGNMENTS_RUNNING,
+                            FindingText.partitions(runningReassignments)
+                                    + (runningReassignments == 1 ? " is" : " are")
+                                    + " being reassigned",
+                            "The original replicas serve clients until the new ones have caught"
+                                + " up.",
+                            ReassignmentFindings.LIST_COMMAND));
+        }
+        for (var broker : image.brokers().all()) {
+            int node = broker.nodeId();
+            var membership = image.brokers().membership(node);
+            if (membership == BrokerMembership.DECOMMISSIONING) {
+                notices.add(decommissioning(node, image));
+            } else if (membership == BrokerMembership.DECOMMISSIONED && !broker.isFenced()) {
+                notices.add(
+                        new ClusterNotice(
+                                ClusterNotice.Code.NODE_DECOMMISSIONED,
+                                "Node " + node + " is decommissioned and can be switched off",
+                                "It is removed from the cluster as soon as it stops.",
+                                ""));
+            }
+        }
+        singleReplicaTopics(image).ifPresent(notices::add);
+        upgrade(image).ifPresent(notices::add);
+        return notices;
+    }
+
+    private static ClusterNotice decommissioning(int node, ClusterImage image) {
+        int replicas = 0;
+        int withoutTarget = 0;
+        for (var topic : image.topics().all()) {
+            for (var state : topic.partitions()) {
+                replicas += state.replicas().contains(node) ? 1 : 0;
+                withoutTarget += state.finalReplicas().contains(node) ? 1 : 0;
+            }
+        }
+        var command = "weir cluster decommission " + node;
+        if (replicas > 0 && withoutTarget == 0) {
+            return new ClusterNotice(
+                    ClusterNotice.Code.NODE_DECOMMISSIONING,
+                    "Node " + node + " is being decommissioned",
+                    "It still has replicas of "
+                            + FindingText.partitions(replicas)
+                            + ". Do not switch it off yet.",
+                    command);
+        }
+        return new ClusterNotice(
+                ClusterNotice.Code.DECOMMISSION_UNFINISHED,
+                "The decommission of node " + node + " is not finished",
+                (withoutTarget == 0
+                                ? "The node has no replicas left."
+                                : "No reassignment removes its replicas of "
+                                        + FindingText.partitions(withoutTarget)
+                                        + ".")
+                        + " If the command was interrupted, run '"
+                        + command
+                        + "' again.",
+                command);
+    }
+
+    /// Internal topics are left out, because the controller raises their replication factor.
+    private static Optional<ClusterNotice> singleReplicaTopics(ClusterImage image) {
+        if (image.brokers().assignable().size() < RECOMMENDED_REPLICATION_FACTOR) {
+            return Optional.empty();
+        }
+        var names =
+                image.topics().all().stream()
+                        .filter(topic -> !TopicNameValidator.isInternal(topic.name()))
+                        .filter(
+                                topic ->
+                                        topic.partitions().stream()
+                                                .anyMatch(
+                                                        state -> state.finalReplicas().size() == 1))
+                        .map(TopicImage::name)
+                        .sorted()
+                        .toList();
+        if (names.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new ClusterNotice(
+                        ClusterNotice.Code.SINGLE_REPLICA_TOPICS,
+                        (names.size() == 1 ? "Topic " : "Topics ")
+                                + FindingText.abbreviatedList(names)
+                                + (names.size() == 1 ? " has" : " have")
+                                + " only one replica",
+                        "Such a topic is unavailable while its node is down, and is lost if that"
+                            + " node's disk fails."
+                                + (image.featureLevel() < FeatureLevelSet.REASSIGNMENT_LEVEL
+                                        ? " Finalize the upgrade before you add replicas."
+                                        : ""),
+                        "weir topic alter "
+                                + names.getFirst()
+                                + " --replication-factor "
+                                + RECOMMENDED_REPLICATION_FACTOR));
+    }
+
+    private static Optional<ClusterNotice> upgrade(ClusterImage image) {
+        int level = image.featureLevel();
+        int supported =
+                image.brokers().all().stream()
+                        .mapToInt(broker -> broker.registration().weirVersionMax())
+                        .min()
+                        .orElse(level);
+        if (level < FeatureLevelSet.MIN_WEIR_VERSION_LEVEL || supported <= level) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new ClusterNotice(
+                        ClusterNotice.Code.UPGRADE_NOT_FINALIZED,
+                        "All nodes support feature level %d, but the cluster is at level %d"
+                                .formatted(supported, level),
+                        "Finalizing the upgrade enables the new features. Afterwards, older"
+                            + " versions no longer start.",
+                        "weir cluster upgrade --finalize"));
+    }
+}
