@@ -55,6 +55,24 @@ final class ClusterCounters extends SimulationCounters {
     long committed;
     long clientOperations;
     long staleEpochRejections;
+    long reassignments;
+    long replacedLeaders;
+    long replacedAllReplicas;
+    long raisedReplicationFactors;
+    long loweredReplicationFactors;
+    long reorders;
+    long cancels;
+    long rejectedCancels;
+    long replacedTargets;
+    long readdedReplicas;
+    long decommissions;
+    long failoversWhileReassigning;
+    long sourceRestarts;
+    long targetRestarts;
+    long metadataStalls;
+    long deletedReplicas;
+    long deletedStrays;
+    long balancedLeaders;
 
     @Override
     List<String> missingEvents() {
@@ -69,6 +87,25 @@ final class ClusterCounters extends SimulationCounters {
         requireNonZero(missing, "flipped bit", flippedBits);
         requireNonZero(missing, "repaired range", repairedRanges);
         requireNonZero(missing, "rejected duplicate", rejectedDuplicates);
+        requireNonZero(missing, "completed reassignment", reassignments);
+        requireNonZero(missing, "reassigned leader", replacedLeaders);
+        requireNonZero(missing, "replacement of all replicas", replacedAllReplicas);
+        requireNonZero(missing, "raised replication factor", raisedReplicationFactors);
+        requireNonZero(missing, "lowered replication factor", loweredReplicationFactors);
+        requireNonZero(missing, "reordered replicas", reorders);
+        requireNonZero(missing, "cancelled reassignment", cancels);
+        requireNonZero(missing, "rejected cancel", rejectedCancels);
+        requireNonZero(missing, "replaced target", replacedTargets);
+        requireNonZero(missing, "replica that was added again", readdedReplicas);
+        requireNonZero(missing, "decommission", decommissions);
+        requireNonZero(
+                missing, "controller failover during a reassignment", failoversWhileReassigning);
+        requireNonZero(missing, "restart of a source", sourceRestarts);
+        requireNonZero(missing, "restart of a target", targetRestarts);
+        requireNonZero(missing, "delayed metadata", metadataStalls);
+        requireNonZero(missing, "deleted replica", deletedReplicas);
+        requireNonZero(missing, "replica deleted after a restart", deletedStrays);
+        requireNonZero(missing, "balanced leader", balancedLeaders);
         return missing;
     }
 }

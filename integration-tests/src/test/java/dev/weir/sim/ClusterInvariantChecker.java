@@ -11,8 +11,10 @@ import dev.weir.replica.shell.LocalPartition;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
@@ -35,6 +37,13 @@ import java.util.UUID;
 /// | H | Once faults stop, the cluster recovers and every client gets a response, even while one node hangs. |
 /// | J | Deleted records are never read again, under any leader. |
 /// | I | A restart keeps everything that was on stable storage. |
+/// | K1 | The controller and the leader derive `min.insync.replicas` from the replication factor. |
+/// | K2 | Until a reassignment completes, the original replicas keep their order and the balancer leaves its leader alone. |
+/// | K3 | A reassignment completes only with its new replicas, and enough replicas in total, in sync. |
+/// | K4 | The record that completes a reassignment names a leader. |
+/// | K5 | A cancel is rejected while only added replicas can keep the partition available. |
+/// | K6 | An empty node that is leaving receives no replica, and a decommissioned node has none. |
+/// | K7 | The files of a removed replica are deleted. |
 /// | M | Corrupt data is neither read nor replicated, and all replicas are eventually repaired. |
 /// | Q | Every ISR and ELR member holds all committed records, with the required durability. |
 /// | R | Each term has one controller, decisions apply to the image they were based on, and metadata never goes backwards. |
@@ -47,6 +56,7 @@ final class ClusterInvariantChecker {
     private final ClusterSimulation simulation;
     private final ClusterCounters counters;
     private final PartitionInvariantChecker[] partitions;
+    private final ReassignmentInvariantChecker reassignments;
     private final boolean[] isUnreported;
     private final boolean[] hasLostData;
     private final boolean[] isPowerLossPending;
@@ -78,6 +88,7 @@ final class ClusterInvariantChecker {
         for (int partition = 0; partition < partitions.length; partition++) {
             partitions[partition] = new PartitionInvariantChecker(this, counters, partition, nodes);
         }
+        this.reassignments = new ReassignmentInvariantChecker(simulation);
         this.deletedEnds = new long[partitions.length];
         this.deletedEpochs = new int[partitions.length];
         this.isUnreported = new boolean[nodes + 1];
@@ -89,6 +100,10 @@ final class ClusterInvariantChecker {
 
     ClusterSimulation simulation() {
         return simulation;
+    }
+
+    ReassignmentInvariantChecker reassignments() {
+        return reassignments;
     }
 
     CorruptionInjector corruptionInjector() {
@@ -136,7 +151,7 @@ final class ClusterInvariantChecker {
             return;
         }
         try {
-            for (var local : broker.storage().partitions()) {
+            for (var local : broker.storage().runningPartitions()) {
                 var partition = partitions[local.id().partition()];
                 partition.checkAfterEvent(partition.replica(node.id()), local, isBroken);
             }
@@ -152,6 +167,14 @@ final class ClusterInvariantChecker {
         } catch (InvariantViolation violationFound) {
             onUnexpectedException("checker", violationFound);
         }
+    }
+
+    /// Records that a node is about to delete the log of a replica that it no longer has.
+    void onReplicaDeleted(SimNode node, int partition) {
+        var replica = partitions[partition].replica(node.id());
+        replica.onProcessDied();
+        replica.onWiped();
+        partitions[partition].checkMembers("node " + node.id() + " deleted its replica");
     }
 
     /// Records the state of a node's replicas just before its process dies.
@@ -262,9 +285,11 @@ final class ClusterInvariantChecker {
         if (simulation.plan().durabilityChange() > 0) {
             return false;
         }
-        for (var partition : partitions) {
-            var state = partition.state();
-            if (state != null && state.replicas().contains(node.id()) && !countsAsFsync(state)) {
+        for (int partition = 0; partition < partitions.length; partition++) {
+            var state = partitions[partition].state();
+            if (state != null
+                    && possibleReplicas(partition).contains(node.id())
+                    && !countsAsFsync(state)) {
                 return false;
             }
         }
@@ -287,26 +312,24 @@ final class ClusterInvariantChecker {
     /// `min.insync.replicas` may be impaired at a time, and never the last intact member of the ISR
     /// and ELR.
     boolean mayLoseDisk(SimNode node) {
-        for (var partition : partitions) {
+        for (int index = 0; index < partitions.length; index++) {
+            var partition = partitions[index];
             var state = partition.state();
             if (state == null) {
                 return false;
             }
-            if (!state.replicas().contains(node.id())) {
+            var replicas = possibleReplicas(index);
+            if (!replicas.contains(node.id())) {
                 continue;
             }
             int impaired = 1;
             var hasGood = false;
-            for (int other : state.replicas()) {
+            for (int other : replicas) {
                 if (other == node.id()) {
                     continue;
                 }
                 var isCorrupt = simulation.corruptionInjector().isCorrupt(other);
-                var isUnproven = isDistrusted[other] || state.recovering().contains(other);
-                impaired +=
-                        hasLostData[other] || isPowerLossPending[other] || isCorrupt || isUnproven
-                                ? 1
-                                : 0;
+                impaired += isImpaired(other, state) ? 1 : 0;
                 var isMember = state.isr().contains(other) || state.elr().contains(other);
                 hasGood |=
                         isMember
@@ -316,11 +339,65 @@ final class ClusterInvariantChecker {
                                 && !isCorrupt
                                 && partition.replica(other).length >= partition.committedEnd();
             }
-            if (impaired > minInsync() - 1 || !hasGood) {
+            if (impaired >= minInsync(index) || !hasGood) {
                 return false;
             }
         }
         return true;
+    }
+
+    private boolean isImpaired(int node, PartitionState state) {
+        return hasLostData[node]
+                || isPowerLossPending[node]
+                || isDistrusted[node]
+                || state.recovering().contains(node)
+                || corruptionInjector().isCorrupt(node);
+    }
+
+    /// Returns whether a reassignment keeps the partition within the limit of [#mayLoseDisk]. It
+    /// could exceed the limit by adding impaired nodes or by lowering `min.insync.replicas`.
+    ///
+    /// @param target the target replicas, or an empty list for a cancel
+    boolean mayReassign(int partition, List<Integer> target) {
+        var state = partitions[partition].state();
+        if (state == null || target.isEmpty()) {
+            return state != null;
+        }
+        var replicas = possibleReplicas(partition);
+        var addsImpaired =
+                target.stream()
+                        .anyMatch(node -> !replicas.contains(node) && isImpaired(node, state));
+        replicas.addAll(target);
+        long impaired = replicas.stream().filter(node -> isImpaired(node, state)).count();
+        var lowersMinimum = target.size() < minInsync();
+        return impaired < Math.min(minInsync(partition), target.size())
+                || (!addsImpaired && !lowersMinimum);
+    }
+
+    /// Returns the nodes that have a replica of the partition, or may get one without a further
+    /// request by the operator.
+    private Set<Integer> possibleReplicas(int partition) {
+        var nodes = new HashSet<Integer>();
+        possibleAssignments(partition).forEach(nodes::addAll);
+        return nodes;
+    }
+
+    /// Returns the current replicas, the original ones, and all targets that may take effect.
+    private List<List<Integer>> possibleAssignments(int partition) {
+        var assignments = new ArrayList<>(simulation.reassigner().pendingTargets(partition));
+        var state = partitions[partition].state();
+        if (state != null) {
+            assignments.addAll(
+                    List.of(state.replicas(), state.originalReplicas(), state.finalReplicas()));
+        }
+        return assignments;
+    }
+
+    /// Like [#minInsync()], but at most the lowest replication factor that the partition may get.
+    private int minInsync(int partition) {
+        return possibleAssignments(partition).stream()
+                .mapToInt(List::size)
+                .reduce(minInsync(), Math::min);
     }
 
     /// Returns whether the node's replica of the partition may be corrupted.
@@ -404,6 +481,7 @@ final class ClusterInvariantChecker {
                                 }
                             }
                         });
+        reassignments.onMetadataCommitted(before, applied);
         if (!applied.delta().changedConfigs().isEmpty()) {
             counters.durabilityChanges++;
         }
@@ -510,6 +588,7 @@ final class ClusterInvariantChecker {
                 fail("H", "node " + broker.nodeId() + " is still fenced");
             }
         }
+        reassignments.checkFinalState();
         for (var partition : partitions) {
             partition.checkFinalState();
         }

@@ -109,8 +109,8 @@ final class ClusterMutations {
                             "a leader change does not increment the leader epoch",
                             "E BROKEN",
                             "PartitionTransitions",
-                            "                leader,\n                before.leaderEpoch() + 1,",
-                            "                leader,\n                before.leaderEpoch(),"),
+                            ".leaderEpoch(before.leaderEpoch() + 1)",
+                            ""),
                     inReplica(
                             "stores a duplicate",
                             "F1",
@@ -154,8 +154,9 @@ final class ClusterMutations {
                             "a leader change loses the deletion boundary",
                             "J R",
                             "metadata-quorum/src/main/java/dev/weir/metadata/record/PartitionState.java",
-                            "change.uncleanEpoch(),\n                deleted);",
-                            "change.uncleanEpoch(),\n                DeletionBoundary.NONE);"),
+                            "return toBuilder().apply(change).build();",
+                            "return"
+                                + " toBuilder().apply(change).deleted(DeletionBoundary.NONE).build();"),
                     new Mutation(
                             "reads sealed segments without verifying checksums",
                             "M B2 D",

@@ -4,11 +4,13 @@ package dev.weir.sim;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerSettings;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.PartitionState;
 
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 
@@ -25,6 +27,7 @@ final class ClusterSimulation {
     private final ClusterInvariantChecker checker;
     private final SimMetadataQuorum quorum;
     private final SimOperator operator;
+    private final SimReassigner reassigner;
     private final CorruptionInjector corruptionInjector;
     private final UUID clusterId;
     private final UUID topicId;
@@ -34,17 +37,23 @@ final class ClusterSimulation {
 
     /// Runs a seed to its end or to the first invariant violation.
     static SimulationResult run(long seed, boolean isTracing) {
-        var simulation = new ClusterSimulation(seed, isTracing);
-        return simulation.run(seed);
+        return new ClusterSimulation(seed, isTracing, true).run(seed);
     }
 
-    private ClusterSimulation(long seed, boolean isTracing) {
+    /// Runs a seed without spare nodes and reassignments. They use independent random streams, so
+    /// this reproduces the regression seeds that were found before they were added.
+    static SimulationResult runWithoutReassignments(long seed) {
+        return new ClusterSimulation(seed, false, false).run(seed);
+    }
+
+    private ClusterSimulation(long seed, boolean isTracing, boolean hasReassignments) {
         engine = new SimulationEngine(seed, isTracing);
-        plan = ClusterSimulationPlan.random(engine);
+        plan = ClusterSimulationPlan.random(engine, hasReassignments);
         net = new SimNetwork(engine, plan, counters);
         checker = new ClusterInvariantChecker(this);
         quorum = new SimMetadataQuorum(engine, net, plan, counters, checker);
         operator = new SimOperator(this);
+        reassigner = new SimReassigner(this);
         corruptionInjector = new CorruptionInjector(this);
         clusterId = uuid();
         topicId = uuid();
@@ -59,6 +68,9 @@ final class ClusterSimulation {
 
     private SimulationResult run(long seed) {
         quorum.onCommitted(checker::onMetadataCommitted);
+        if (plan.hasReassignments()) {
+            startReassignments();
+        }
         quorum.start();
         for (var node : nodes) {
             engine.schedule(engine.nextInt(300), "start", node::start);
@@ -102,6 +114,21 @@ final class ClusterSimulation {
                 trace);
     }
 
+    private void startReassignments() {
+        reassigner.start();
+        new SimDecommissioner(this).start();
+        var faults = new ReassignmentFaultInjector(this);
+        quorum.onCommitted(
+                (before, applied) -> {
+                    for (var id : applied.delta().changedPartitions()) {
+                        var next = applied.image().topics().partition(id).orElseThrow();
+                        var last = before.topics().partition(id).orElse(next);
+                        reassigner.onStateCommitted(id.partition(), last, next);
+                        faults.onStateCommitted(last, next);
+                    }
+                });
+    }
+
     private void addClients() {
         int producerCount = engine.pick(2, 3);
         for (int i = 0; i < producerCount; i++) {
@@ -142,6 +169,10 @@ final class ClusterSimulation {
         return operator;
     }
 
+    SimReassigner reassigner() {
+        return reassigner;
+    }
+
     CorruptionInjector corruptionInjector() {
         return corruptionInjector;
     }
@@ -180,6 +211,11 @@ final class ClusterSimulation {
 
     TopicIdPartition partition(int partition) {
         return new TopicIdPartition(topicId, partition);
+    }
+
+    /// Returns the committed state of a partition, or empty if the topic does not exist yet.
+    Optional<PartitionState> state(int partition) {
+        return quorum.reference().topics().partition(partition(partition));
     }
 
     long wallMs() {

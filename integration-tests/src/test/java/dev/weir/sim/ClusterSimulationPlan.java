@@ -33,6 +33,7 @@ package dev.weir.sim;
 /// @param torn the rate, per mille, of power losses that interrupt a disk operation
 /// @param deliveryMs the producers' delivery timeout
 /// @param failDisk the weight of flushes that fail with an I/O error
+/// @param hasReassignments whether the operator reassigns partitions
 record ClusterSimulationPlan(
         int nodes,
         int partitions,
@@ -62,8 +63,10 @@ record ClusterSimulationPlan(
         int commitMs,
         int torn,
         int deliveryMs,
-        int failDisk) {
+        int failDisk,
+        boolean hasReassignments) {
 
+    /// The initial replication factor.
     static final int REPLICATION_FACTOR = 3;
 
     /// The number of metadata quorum voters, which are nodes 1 to 3.
@@ -75,11 +78,12 @@ record ClusterSimulationPlan(
     /// The virtual time by which the cluster must have recovered.
     static final long END_MS = 34_000;
 
-    static ClusterSimulationPlan random(SimulationEngine engine) {
+    static ClusterSimulationPlan random(SimulationEngine engine, boolean hasReassignments) {
+        int spareNodes = hasReassignments && engine.independentRandom(33).nextInt(3) > 0 ? 1 : 0;
         var min = engine.nextInt(6) == 0 ? 1 : 2;
         var durabilityChange = engine.pick(0, 0, 0, 1, 4);
         return new ClusterSimulationPlan(
-                engine.pick(3, 3, 3, 4, 5),
+                engine.pick(3, 3, 3, 4, 5) + spareNodes,
                 engine.pick(1, 1, 2, 3),
                 min,
                 engine.nextInt(5) < 3,
@@ -107,10 +111,7 @@ record ClusterSimulationPlan(
                 engine.pick(8, 8, 120),
                 engine.pick(0, 300, 700),
                 engine.pick(120_000, 120_000, 3_000),
-                min > 1 ? 2 * engine.independentRandom(2).nextInt(2) : 0);
-    }
-
-    int replicasMinInsync() {
-        return Math.min(minInsync, REPLICATION_FACTOR);
+                min > 1 ? 2 * engine.independentRandom(2).nextInt(2) : 0,
+                hasReassignments);
     }
 }

@@ -45,6 +45,7 @@ class MutationTest {
                             };
             search.accept(SimulationScenario.CLUSTER, ClusterMutations.QUICK);
             search.accept(SimulationScenario.CLUSTER, NodeIdentityMutations.QUICK);
+            search.accept(SimulationScenario.CLUSTER, ReassignmentMutations.QUICK);
             search.accept(SimulationScenario.GROUPS, GroupMutations.QUICK);
             search.accept(SimulationScenario.CLASSIC, ClassicGroupMutations.QUICK);
             search.accept(SimulationScenario.FORWARDING, ForwardingMutations.QUICK);
@@ -52,6 +53,7 @@ class MutationTest {
             search.accept(SimulationScenario.VOTERS, VoterMutations.QUICK);
             if (IS_ALL) {
                 search.accept(SimulationScenario.CLUSTER, ClusterMutations.RARE);
+                search.accept(SimulationScenario.CLUSTER, ReassignmentMutations.RARE);
                 search.accept(SimulationScenario.GROUPS, GroupMutations.RARE);
                 search.accept(SimulationScenario.FORWARDING, ForwardingMutations.RARE);
                 search.accept(SimulationScenario.VOTERS, VoterMutations.RARE);
@@ -68,6 +70,7 @@ class MutationTest {
         assertThat(
                         Stream.of(
                                         ClusterMutations.RARE,
+                                        ReassignmentMutations.RARE,
                                         GroupMutations.RARE,
                                         ForwardingMutations.RARE,
                                         VoterMutations.RARE)
@@ -114,6 +117,24 @@ class MutationTest {
                         "disk copied from the last process",
                         "flipped bit",
                         "repaired range",
-                        "rejected duplicate");
+                        "rejected duplicate",
+                        "completed reassignment",
+                        "reassigned leader",
+                        "replacement of all replicas",
+                        "raised replication factor",
+                        "lowered replication factor",
+                        "reordered replicas",
+                        "cancelled reassignment",
+                        "rejected cancel",
+                        "replaced target",
+                        "replica that was added again",
+                        "decommission",
+                        "controller failover during a reassignment",
+                        "restart of a source",
+                        "restart of a target",
+                        "delayed metadata",
+                        "deleted replica",
+                        "replica deleted after a restart",
+                        "balanced leader");
     }
 }

@@ -411,6 +411,8 @@ final class PartitionInvariantChecker {
                         && next.elr().equals(last.elr())
                         && next.recovering().equals(last.recovering())
                         && next.directories().equals(last.directories())
+                        && next.finalReplicas().equals(last.finalReplicas())
+                        && next.isReassigning() == last.isReassigning()
                         && next.fsyncUnproven() == last.fsyncUnproven()
                         && next.deleted().equals(last.deleted());
         noOpChanges = isNoOp ? noOpChanges + 1 : 0;

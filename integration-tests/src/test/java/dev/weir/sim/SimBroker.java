@@ -51,6 +51,10 @@ final class SimBroker {
     private ClusterImage latest = ClusterImage.EMPTY;
     private ClusterImage followed = ClusterImage.EMPTY;
     private boolean isStopping;
+
+    /// The time until which no image is applied.
+    private long stalledUntilMs;
+
     private SortedMap<TopicIdPartition, ReplicaFault> faults = new TreeMap<>();
     private long lastFaultCheckMs;
 
@@ -180,6 +184,7 @@ final class SimBroker {
                                 .fail(
                                         "U",
                                         "a restarted node was rejected as a duplicate: " + reason);
+                case LifecycleEffect.Terminate _ when node.isDecommissioned() -> node.exit();
                 case LifecycleEffect.Terminate(var reason) ->
                         simulation.checker().fail("R", "node " + node.id() + ": " + reason);
             }
@@ -260,6 +265,7 @@ final class SimBroker {
 
     private void followed(ClusterImage image) {
         followed = image;
+        storage.deleteStrays();
         on(new LifecycleEvent.ImageApplied(image));
     }
 
@@ -271,9 +277,37 @@ final class SimBroker {
         }
     }
 
+    /// Stops applying metadata for a while, as a slow disk would. The images that arrive meanwhile
+    /// are skipped, except for the last.
+    ///
+    /// @param appliesOutdatedImage whether one of them is applied late instead of being skipped
+    void stallMetadata(int durationMs, boolean appliesOutdatedImage) {
+        if (engine.nowMs() < stalledUntilMs) {
+            return;
+        }
+        stalledUntilMs = engine.nowMs() + durationMs;
+        if (appliesOutdatedImage) {
+            engine.scheduleOn(
+                    node,
+                    durationMs / 3,
+                    "stall",
+                    () -> {
+                        var outdated = latest;
+                        engine.scheduleOn(node, durationMs / 2, "follow", () -> follow(outdated));
+                    });
+        }
+        engine.scheduleOn(node, durationMs, "follow", this::follow);
+    }
+
     private void follow() {
+        if (engine.nowMs() >= stalledUntilMs) {
+            follow(latest);
+        }
+    }
+
+    private void follow(ClusterImage image) {
         if (follower != null) {
-            follower.apply(latest);
+            follower.apply(image);
         }
     }
 
@@ -318,14 +352,15 @@ final class SimBroker {
     }
 
     private void close() {
+        storage.stopOpening();
         var waiting = new ArrayList<CompletableFuture<Void>>();
-        storage.partitions().forEach(partition -> waiting.add(partition.close()));
+        storage.runningPartitions().forEach(partition -> waiting.add(partition.close()));
         CompletableFuture.allOf(waiting.toArray(CompletableFuture[]::new))
                 .thenRun(() -> engine.scheduleOn(node, 1, "exit", this::exit));
     }
 
     private void exit() {
-        storage.partitions().forEach(partition -> partition.log().close());
+        storage.runningPartitions().forEach(partition -> partition.log().close());
         storage.markClean();
         session.close();
         node.exit();

@@ -170,6 +170,12 @@ final class SimControllerDriver {
             simulation.checker().onUnexpectedException("controller of node " + node.id(), e);
             return;
         }
+        // Without an expired session, only the balancer proposes changes on a tick.
+        if (event instanceof ControllerEvent.Tick
+                && !effects.isEmpty()
+                && effects.getFirst() instanceof ControllerEffect.Propose first) {
+            simulation.checker().reassignments().onBalancerProposed(first.batch());
+        }
         for (var effect : effects) {
             switch (effect) {
                 case ControllerEffect.Propose propose -> propose(propose);

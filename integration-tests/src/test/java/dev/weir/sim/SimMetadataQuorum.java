@@ -85,9 +85,9 @@ final class SimMetadataQuorum {
         voters.add(voter);
     }
 
-    /// Sets the listener that receives each batch as it is committed, with the preceding image.
+    /// Adds a listener that receives each batch as it is committed, with the preceding image.
     void onCommitted(BiConsumer<ClusterImage, ApplyResult.Applied> listener) {
-        onCommitted = listener;
+        onCommitted = onCommitted.andThen(listener);
     }
 
     void start() {

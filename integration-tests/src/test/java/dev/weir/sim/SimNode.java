@@ -8,6 +8,7 @@ import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.metadata.common.Endpoint;
+import dev.weir.metadata.record.BrokerMembership;
 
 import org.jspecify.annotations.Nullable;
 
@@ -116,6 +117,14 @@ final class SimNode implements SimulationEngine.Process {
 
     boolean isDying() {
         return isDying;
+    }
+
+    /// Returns whether the node was decommissioned and still has its old data directory.
+    boolean isDecommissioned() {
+        var latest = simulation.quorum().reference().brokers().memberships().get(id);
+        return latest != null
+                && latest.membership() == BrokerMembership.DECOMMISSIONED
+                && latest.directoryId().equals(directoryId);
     }
 
     boolean isUp() {

@@ -46,6 +46,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.Executor;
+import java.util.stream.Stream;
 
 /// The data directory of one simulated broker process. Runs the real log engine and partitions on
 /// the simulated disk, with executors that schedule simulation events.
@@ -73,6 +74,10 @@ final class SimNodeStorage implements PartitionRegistry {
     private final Map<TopicIdPartition, ReplicaAssignmentChange.Assigned> assigned =
             new TreeMap<>();
     private final Map<TopicIdPartition, LocalPartition> open = new TreeMap<>();
+
+    /// The removed partitions that are closing. Their files are deleted afterwards.
+    private final Map<TopicIdPartition, LocalPartition> closing = new TreeMap<>();
+
     private final Runnable onFailed;
     private boolean isUnproven;
     private final @Nullable SimScrubber scrubber;
@@ -82,6 +87,8 @@ final class SimNodeStorage implements PartitionRegistry {
 
     private boolean isFollowing;
     private boolean isFailed;
+    private boolean isStopping;
+    private boolean hasDeletedStrays;
 
     /// Opens the node's data directory.
     ///
@@ -254,6 +261,19 @@ final class SimNodeStorage implements PartitionRegistry {
         return open.values();
     }
 
+    /// Returns the open partitions and the removed ones that are still processing events.
+    Collection<LocalPartition> runningPartitions() {
+        if (closing.isEmpty()) {
+            return open.values();
+        }
+        return Stream.concat(open.values().stream(), closing.values().stream()).toList();
+    }
+
+    /// Ignores newly assigned replicas from now on, because the process is closing its logs.
+    void stopOpening() {
+        isStopping = true;
+    }
+
     @Override
     public Optional<Partition> find(TopicIdPartition id) {
         return Optional.ofNullable(open.get(id));
@@ -275,6 +295,9 @@ final class SimNodeStorage implements PartitionRegistry {
             switch (change) {
                 case ReplicaAssignmentChange.Assigned next -> {
                     var last = assigned.put(next.id(), next);
+                    if (closing.containsKey(next.id()) || (last == null && isStopping)) {
+                        continue;
+                    }
                     if (last == null) {
                         openPartition(next);
                         opening.add(next);
@@ -287,8 +310,7 @@ final class SimNodeStorage implements PartitionRegistry {
                         apply(next);
                     }
                 }
-                case ReplicaAssignmentChange.Removed removed ->
-                        throw new IllegalStateException("unexpected replica removal: " + removed);
+                case ReplicaAssignmentChange.Removed removed -> remove(removed.id());
             }
         }
         if (isUnproven && !isFollowing && !isFailed) {
@@ -296,6 +318,59 @@ final class SimNodeStorage implements PartitionRegistry {
         }
         isFollowing = true;
         opening.forEach(this::apply);
+    }
+
+    /// Closes a replica and deletes its files. If it was assigned again meanwhile, it then starts
+    /// with an empty log.
+    private void remove(TopicIdPartition id) {
+        assigned.remove(id);
+        offline.remove(id);
+        var partition = open.remove(id);
+        if (partition != null) {
+            closing.put(id, partition);
+            partition
+                    .close()
+                    .thenRun(() -> delayedExecutor("remove", 20).execute(() -> onClosed(id)));
+        } else if (!closing.containsKey(id)) {
+            delete(id);
+        }
+    }
+
+    private void onClosed(TopicIdPartition id) {
+
+        closing.remove(id);
+        simulation.counters().deletedReplicas++;
+        delete(id);
+        var next = assigned.get(id);
+        if (next != null && !isStopping) {
+            openPartition(next);
+            apply(next);
+        }
+    }
+
+    /// Deletes the replicas that were removed while the node was down. Only the first call, after
+    /// the first image, has an effect.
+    void deleteStrays() {
+        if (hasDeletedStrays) {
+            return;
+        }
+        hasDeletedStrays = true;
+        for (var id : directory.partitions()) {
+            if (!assigned.containsKey(id)) {
+                simulation.counters().deletedStrays++;
+                delete(id);
+            }
+        }
+    }
+
+    private void delete(TopicIdPartition id) {
+        simulation.engine().trace("node " + node.id() + " deletes p" + id.partition());
+        simulation.checker().onReplicaDeleted(node, id.partition());
+        try {
+            directory.delete(id);
+        } catch (LogException e) {
+            onLogFailure(e);
+        }
     }
 
     private void openPartition(ReplicaAssignmentChange.Assigned next) {

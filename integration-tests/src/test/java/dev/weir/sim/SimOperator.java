@@ -2,11 +2,14 @@
 package dev.weir.sim;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.common.ConfigScope;
+import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SortedMap;
@@ -33,6 +36,20 @@ final class SimOperator {
 
     void start() {
         engine.schedule(300, "create topic", this::createTopic);
+        if (simulation.plan().hasReassignments() && engine.independentRandom(35).nextInt(3) == 0) {
+            engine.schedule(1_900, "balance leaders", this::balanceLeadersOften);
+        }
+    }
+
+    /// Shortens the interval of the preferred leader balancer, which is longer than a run.
+    private void balanceLeadersOften() {
+        var key = ConfigKeys.LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS.name();
+        submit(
+                new ControllerCommand.AlterConfigs(
+                        new ControllerCommand.ConfigTarget.OfScope(new ConfigScope.Cluster()),
+                        new TreeMap<>(Map.of(key, Optional.of("1"))),
+                        false),
+                this::traceOutcome);
     }
 
     private void createTopic() {
@@ -48,7 +65,14 @@ final class SimOperator {
         var plan = simulation.plan();
         var configs = new TreeMap<String, String>();
         configs.put("durability", plan.isFsync() ? "fsync" : "replicated");
-        configs.put("min.insync.replicas", Integer.toString(plan.minInsync()));
+        // The default is 2 for three replicas, and changes with the replication factor.
+        var usesDefault =
+                plan.hasReassignments()
+                        && plan.minInsync() == 2
+                        && engine.independentRandom(34).nextBoolean();
+        if (!usesDefault) {
+            configs.put("min.insync.replicas", Integer.toString(plan.minInsync()));
+        }
         submit(
                 new ControllerCommand.CreateTopic(
                         simulation.topicId(),
@@ -143,7 +167,9 @@ final class SimOperator {
     }
 
     /// Submits a command to the active controller, or drops it if there is none.
-    void submit(ControllerCommand command, Consumer<CommandOutcome> caller) {
+    ///
+    /// @return whether the command was sent
+    boolean submit(ControllerCommand command, Consumer<CommandOutcome> caller) {
         for (var node : simulation.nodes()) {
             var voter = node.voter();
             var controller = voter == null ? null : voter.controller();
@@ -153,9 +179,10 @@ final class SimOperator {
                         1 + engine.nextInt(10),
                         "operator",
                         () -> controller.submit(command, caller));
-                return;
+                return true;
             }
         }
+        return false;
     }
 
     private void traceOutcome(CommandOutcome outcome) {

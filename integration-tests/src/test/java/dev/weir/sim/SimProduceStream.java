@@ -107,13 +107,22 @@ final class SimProduceStream {
             respond(requestId, retriable(false, true, 50), requestBytes);
             return;
         }
+        int leaderEpoch = local.status().leaderEpoch();
         local.produce(
                 new ProduceParams(
                         ByteBuffer.wrap(bytes),
                         Acks.ALL,
                         OptionalInt.empty(),
                         node.monotonicMs() + DEADLINE_MS),
-                outcome -> respond(requestId, map(partition, outcome), requestBytes));
+                outcome -> {
+                    if (outcome instanceof ProduceOutcome.NotEnoughReplicas(_, var required)) {
+                        simulation
+                                .checker()
+                                .reassignments()
+                                .onNotEnoughReplicas(partition, leaderEpoch, required);
+                    }
+                    respond(requestId, map(partition, outcome), requestBytes);
+                });
     }
 
     private void respond(

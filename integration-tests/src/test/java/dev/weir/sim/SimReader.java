@@ -163,7 +163,9 @@ final class SimReader {
                 future,
                 outcome -> {
                     simulation.counters().staleEpochRejections++;
-                    if (outcome instanceof ListOffsetsOutcome.Found) {
+                    // The request may have waited until the same node led the next epoch.
+                    if (outcome instanceof ListOffsetsOutcome.Found found
+                            && found.leaderEpoch() < future.getAsInt()) {
                         simulation
                                 .checker()
                                 .fail(

@@ -72,7 +72,7 @@ class SimulatorTest {
     @ParameterizedTest
     @ValueSource(longs = {2009, 7711, 9340, 11084, 13247, 14192, 16051})
     void clusterInvariantsHoldInRegressionSeeds(long seed) {
-        assertThat(SimulationScenario.CLUSTER.run(seed, false).violation()).isNull();
+        assertThat(ClusterSimulation.runWithoutReassignments(seed).violation()).isNull();
     }
 
     /// Continues after the seeds of the tests above.

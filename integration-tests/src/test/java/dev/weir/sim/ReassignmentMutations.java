@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import static dev.weir.sim.Mutation.inController;
+import static dev.weir.sim.Mutation.inReplica;
+
+import java.util.List;
+
+/// Injected bugs in reassignments and decommissions, at least one for each rule of ADR 0030.
+///
+/// The deletion of files after a restart is not included, because [SimNodeStorage] stands in for
+/// the partition registry that does it.
+final class ReassignmentMutations {
+
+    private static final String SCHEDULER = "ReassignmentScheduler";
+    private static final String STAGE = "ReassignmentStage";
+    private static final String TRANSITIONS = "PartitionTransitions";
+    private static final String APPLIER =
+            "broker-services/src/main/java/dev/weir/broker/metadata/ReplicaAssignmentApplier.java";
+
+    /// The mutations that are detected within a few seeds.
+    static final List<Mutation> QUICK =
+            List.of(
+                    inController(
+                            "the controller derives the minimum ISR from the number of replicas",
+                            "K1",
+                            "DecisionContext",
+                            "topicId, partition.replicationFactor()",
+                            "topicId, partition.replicas().size()"),
+                    new Mutation(
+                            "a leader derives the minimum ISR from the number of replicas",
+                            "K1",
+                            APPLIER,
+                            "topic.topicId(), state.replicationFactor());",
+                            "topic.topicId(), state.replicas().size());"),
+                    inController(
+                            "an added replica becomes the preferred leader at once",
+                            "K2",
+                            TRANSITIONS,
+                            "replicas.add(nodeId); directories.add(directoryId);",
+                            "replicas.addFirst(nodeId); directories.addFirst(directoryId);"),
+                    inController(
+                            "the balancer moves the leader of a partition that is being reassigned",
+                            "K2",
+                            "PreferredLeaderBalancer",
+                            "&& !state.isReassigning()",
+                            ""),
+                    inController(
+                            "completes before the new replicas are in sync",
+                            "K3",
+                            STAGE,
+                            "if (!behind.isEmpty()) {",
+                            "if (behind.size() == available.size() && !behind.isEmpty()) {"),
+                    inController(
+                            "completes below min.insync.replicas",
+                            "K3",
+                            STAGE,
+                            "return Math.max(minInsync,",
+                            "return Math.max(1,"),
+                    inController(
+                            "gives up an in-sync replica for one that is down",
+                            "K3",
+                            STAGE,
+                            "Math.min(originalInSync, targetSize)",
+                            "1"),
+                    inController(
+                            "a removed replica stays in the ISR",
+                            "BROKEN",
+                            TRANSITIONS,
+                            ".isr(kept.stream().filter(before.isr()::contains).toList())",
+                            ""),
+                    inController(
+                            "a removed replica stays in the ELR",
+                            "BROKEN",
+                            TRANSITIONS,
+                            ".elr(kept.stream().filter(before.elr()::contains).toList())",
+                            ""),
+                    inController(
+                            "a removed replica stays among the recovering replicas",
+                            "BROKEN",
+                            TRANSITIONS,
+                            ".recovering(kept.stream().filter(before.recovering()::contains).toList())",
+                            ""),
+                    inController(
+                            "a removed leader has no successor",
+                            "K4",
+                            SCHEDULER,
+                            "OptionalInt.of(PartitionLeaderElector.bestCandidate(id, candidates,"
+                                + " context))",
+                            "OptionalInt.empty()"),
+                    inController(
+                            "accepts a proposed ISR with a removed replica",
+                            "Q S BROKEN",
+                            "AlterPartitionDecider",
+                            "if (rejection.isPresent()) {",
+                            """
+                            var now = request.state(context);
+                            var proposed = command.isr().stream().map(IsrMember::nodeId).toList();
+                            if (now.isLedBy(command.leaderId()) && !now.replicas().containsAll(proposed)) {
+                                var stale = PartitionTransitions.asSingleChange(now, PartitionTransitions.withIsr(now, proposed, 1));
+                                return ControllerDecision.accept(
+                                        List.of(PartitionChanged.to(command.partition().topicId(), command.partition().partition(), stale)),
+                                        new CommandResult.PartitionUpdated(stale));
+                            }
+                            if (rejection.isPresent()) {\
+                            """),
+                    inReplica(
+                            "the maximal ISR drops a replica before its removal",
+                            "Q",
+                            "LeaderState",
+                            "advance(endsOf(proposals.maximalIsr()),",
+                            """
+                            advance(endsOf(proposals.maximalIsr().stream()
+                                    .filter(node -> node == context.nodeId()
+                                            || committed.isr().size() <= 3
+                                            || node != (int) committed.replicaIds().getFirst())
+                                    .toList()),\
+                            """),
+                    inController(
+                            "cancels without a live original replica in the ISR",
+                            "K5",
+                            "ReassignmentValidator",
+                            "return dependsOnAdded",
+                            "return dependsOnAdded && original.isEmpty()"),
+                    inController(
+                            "a cancel drops added replicas that have all committed records",
+                            "K3 BROKEN",
+                            SCHEDULER,
+                            ".filter(node -> !mayHaveCommittedRecords(state, node))",
+                            ".filter(node -> !state.isLedBy(node))"),
+                    inController(
+                            "removing a replica does not raise the leader epoch",
+                            "Q T A1",
+                            SCHEDULER,
+                            "return removesReplicas &&",
+                            "return removesReplicas && state.replicas().isEmpty() &&"),
+                    inController(
+                            "decommissions a node that still has replicas",
+                            "K6",
+                            "MembershipDecider",
+                            "rejectIfAssigned(nodeId, image)",
+                            "rejectIfAssigned(-1, image)"),
+                    new Mutation(
+                            "a node keeps a replica that was removed",
+                            "K7",
+                            APPLIER,
+                            "addRemoved(image, changes);",
+                            ""));
+
+    /// The mutations that are detected within 10,000 seeds.
+    static final List<Mutation> RARE = List.of();
+
+    private ReassignmentMutations() {}
+}
