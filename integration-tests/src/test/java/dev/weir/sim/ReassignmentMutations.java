@@ -86,7 +86,7 @@ final class ReassignmentMutations {
                             "K4",
                             SCHEDULER,
                             "OptionalInt.of(PartitionLeaderElector.bestCandidate(id, candidates,"
-                                + " context))",
+                                    + " context))",
                             "OptionalInt.empty()"),
                     inController(
                             "accepts a proposed ISR with a removed replica",

@@ -80,6 +80,11 @@ record DecisionContext(
                 .filter(fault -> fault != ReplicaFault.SLOW || unfitBrokers.contains(nodeId));
     }
 
+    /// Returns whether the replica has corrupt records that it has not repaired yet.
+    boolean isCorrupt(TopicIdPartition id, int nodeId) {
+        return fault(id, nodeId).filter(ReplicaFault.DAMAGED::equals).isPresent();
+    }
+
     /// Returns whether the replica's disk is full.
     boolean isFull(TopicIdPartition id, int nodeId) {
         return fault(id, nodeId).filter(ReplicaFault.FULL::equals).isPresent();

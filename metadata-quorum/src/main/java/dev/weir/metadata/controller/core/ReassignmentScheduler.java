@@ -104,7 +104,8 @@ final class ReassignmentScheduler {
     static PartitionState advance(
             TopicIdPartition id, PartitionState state, DecisionContext context) {
         var next = withoutAbandonedReplicas(state);
-        if (stage(id, next, context) instanceof ReassignmentStage.Ready) {
+        if (stage(id, next, context) instanceof ReassignmentStage.Ready
+                && !removesLastIntactReplica(id, next, context)) {
             next = complete(id, next, context);
         }
         // A later reassignment may add a removed node again. The new leader epoch keeps the leader
@@ -113,6 +114,14 @@ final class ReassignmentScheduler {
         return removesReplicas && next.leaderEpoch() == state.leaderEpoch()
                 ? PartitionTransitions.withLeader(next, next.leader())
                 : next;
+    }
+
+    /// Returns whether completion would keep only corrupt replicas and delete those from which they
+    /// are being repaired. This can happen when the replication factor is lowered.
+    private static boolean removesLastIntactReplica(
+            TopicIdPartition id, PartitionState state, DecisionContext context) {
+        var intact = state.isr().stream().filter(node -> !context.isCorrupt(id, node)).toList();
+        return !intact.isEmpty() && intact.stream().noneMatch(state.targetReplicas()::contains);
     }
 
     /// Returns whether elections rely on the replica to have all committed records.

@@ -116,6 +116,28 @@ class ReassignmentTest {
     }
 
     @Test
+    void keepsTheIntactReplicasUntilTheOnlyTargetReplicaIsRepaired() {
+        var context = allLive(image);
+        context.faults()
+                .put(
+                        new ControllerCommand.ReportFaultyReplicas(
+                                2,
+                                ControllerFixtures.incarnation(2),
+                                1,
+                                new TreeMap<>(Map.of(P0, ReplicaFault.DAMAGED))));
+        var command =
+                new ControllerCommand.AlterReassignments(
+                        new TreeMap<>(Map.of(P0, List.of(2))), false);
+
+        image = image.with(accepted(CommandDispatcher.decide(command, context)).records());
+
+        assertThat(p0(image).replicas()).containsExactly(1, 2, 3);
+        assertThat(ReassignmentScheduler.nextBatch(context.with(image))).isEmpty();
+        applyAndSettle(List.of());
+        assertThat(p0(image).replicas()).containsExactly(2);
+    }
+
+    @Test
     void replicationFactorChangesOnlyOnCompletion() {
         reassign(1, 2, 3, 4, 5);
         setIsr(1, 2, 3, 4);
