@@ -7,6 +7,7 @@ import dev.weir.broker.controller.ObserverMetadataSource;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.NodeChannels;
+import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.common.Endpoint;
 
 import io.grpc.ServerServiceDefinition;
@@ -25,7 +26,7 @@ final class ObserverMetadata implements NodeMetadataAccess {
     private final String bootstrap;
 
     /// Starts fetching metadata in the background.
-    ObserverMetadata(BrokerConfig config, EventLoops loops) {
+    ObserverMetadata(BrokerConfig config, EventLoops loops, HaltCallback halt) {
         var addresses =
                 config.get(BrokerConfigKey.CLUSTER_BOOTSTRAP).stream()
                         .map(address -> new Endpoint(address.host(), address.port()))
@@ -42,7 +43,7 @@ final class ObserverMetadata implements NodeMetadataAccess {
                         node ->
                                 channels.internal(node, NodeChannels.Purpose.HEARTBEAT)
                                         .orElse(null));
-        source.start();
+        source.start(halt);
     }
 
     private Optional<Endpoint> address(int nodeId) {

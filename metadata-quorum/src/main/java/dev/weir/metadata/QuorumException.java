@@ -80,6 +80,41 @@ public abstract sealed class QuorumException extends MetadataException {
         }
     }
 
+    /// The quorum was recovered on another node, and this former voter must stay out of it.
+    public static final class Superseded extends QuorumException {
+        private static final long serialVersionUID = 1;
+
+        public Superseded(Path directory) {
+            super(
+                    "the metadata quorum was recovered without this voter, so the metadata in "
+                            + directory
+                            + " is obsolete: to add this node again, see 'A former voter returns'"
+                            + " in docs/guides/disaster-recovery.md");
+        }
+    }
+
+    /// `weir recover-quorum` was interrupted while it replaced the directory's files.
+    public static final class RecoveryInterrupted extends QuorumException {
+        private static final long serialVersionUID = 1;
+
+        public RecoveryInterrupted(Path directory) {
+            super(
+                    "the recovery of the metadata quorum in "
+                            + directory
+                            + " was interrupted: run 'weir recover-quorum --config FILE --execute'"
+                            + " again");
+        }
+    }
+
+    /// `weir recover-quorum` must not run on this node. Nothing was changed.
+    public static final class RecoveryRefused extends QuorumException {
+        private static final long serialVersionUID = 1;
+
+        public RecoveryRefused(String causeAndRemedy) {
+            super("cannot recover the metadata quorum: " + causeAndRemedy);
+        }
+    }
+
     /// Another process, or another node in this process, has the directory open.
     public static final class DirectoryLocked extends QuorumException {
         private static final long serialVersionUID = 1;

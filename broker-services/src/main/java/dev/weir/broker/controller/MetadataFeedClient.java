@@ -13,6 +13,7 @@ import dev.weir.metadata.MetadataException;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
+import dev.weir.metadata.image.RecoveryEpoch;
 
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
@@ -70,6 +71,10 @@ final class MetadataFeedClient implements AutoCloseable {
 
         /// Called with the voter's view of the quorum.
         void onQuorum(QuorumView view);
+
+        /// Called once if the quorum was recovered after [#image], which may contain changes that
+        /// the recovered metadata lacks. The feed has ended for good (ADR 0032).
+        void onQuorumRecovered();
     }
 
     private final int nodeId;
@@ -299,6 +304,7 @@ final class MetadataFeedClient implements AutoCloseable {
                     case IMAGE ->
                             assembler
                                     .add(response.getImage())
+                                    .filter(image -> isOfSameEpoch(image.offset()))
                                     .ifPresent(
                                             image -> {
                                                 hasReceivedImage = true;
@@ -319,7 +325,30 @@ final class MetadataFeedClient implements AutoCloseable {
             }
         }
 
+        /// Ends the feed unless the voter's metadata, which has reached `offset`, continues this
+        /// node's. They differ if only one of them is from before a recovery of the quorum.
+        private boolean isOfSameEpoch(long offset) {
+            long ownOffset = receiver.image().offset();
+            if (ownOffset == 0 || RecoveryEpoch.of(offset) == RecoveryEpoch.of(ownOffset)) {
+                return true;
+            }
+            if (offset < ownOffset) {
+                onFeedEnded(
+                        this,
+                        "the voter does not have the metadata of the recovered quorum",
+                        RETRY_MS);
+            } else {
+                isClosed = true;
+                onFeedEnded(this, "the quorum was recovered");
+                receiver.onQuorumRecovered();
+            }
+            return false;
+        }
+
         private void onQuorumView(QuorumView newView) {
+            if (!isOfSameEpoch(newView.getCommittedIndex())) {
+                return;
+            }
             view = newView;
             receiver.onQuorum(newView);
             if (!newView.hasLeaderId()) {

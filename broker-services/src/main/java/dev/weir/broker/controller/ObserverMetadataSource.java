@@ -6,6 +6,7 @@ import dev.weir.api.internal.v1.QuorumView;
 import dev.weir.api.internal.v1.ReadHistoricalImageRequest;
 import dev.weir.api.internal.v1.ReadHistoricalImageResponse;
 import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.MetadataException;
 import dev.weir.metadata.codec.MetadataProtoConverter;
 import dev.weir.metadata.common.Endpoint;
@@ -51,6 +52,7 @@ public final class ObserverMetadataSource implements MetadataSource, AutoCloseab
     private final MetadataFeedClient feed;
     private final RemoteControllerGateway gateway;
     private volatile QuorumView view = QuorumView.getDefaultInstance();
+    private volatile HaltCallback halt = (_, _) -> {};
 
     /// @param bootstrap the internal addresses to try first; not empty
     /// @param channelFactory opens a new channel, which the feed shuts down
@@ -81,7 +83,10 @@ public final class ObserverMetadataSource implements MetadataSource, AutoCloseab
     }
 
     /// Starts receiving metadata.
-    public void start() {
+    ///
+    /// @param halt called if this process must not continue
+    public void start(HaltCallback halt) {
+        this.halt = halt;
         feed.start();
     }
 
@@ -240,6 +245,14 @@ public final class ObserverMetadataSource implements MetadataSource, AutoCloseab
         @Override
         public void onChange(ClusterImage image, ImageDelta delta) {
             publisher.publish(image, delta);
+        }
+
+        @Override
+        public void onQuorumRecovered() {
+            halt.halt(
+                    "the metadata quorum was recovered with 'weir recover-quorum', and this process"
+                            + " may have metadata that was lost: start this node again",
+                    null);
         }
 
         @Override

@@ -8,8 +8,10 @@ import dev.weir.api.internal.v1.FeedMetadataResponse;
 import dev.weir.api.internal.v1.MetadataFeedServiceGrpc;
 import dev.weir.api.internal.v1.QuorumView;
 import dev.weir.metadata.common.Endpoint;
+import dev.weir.metadata.controller.core.RecoveredImage;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
+import dev.weir.metadata.image.RecoveryEpoch;
 
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
@@ -23,8 +25,12 @@ import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Queue;
 import java.util.UUID;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -39,6 +45,13 @@ class MetadataFeedClientTest {
     private final AtomicInteger feeds = new AtomicInteger();
     private final AtomicInteger images = new AtomicInteger();
     private final CountDownLatch imageReceived = new CountDownLatch(1);
+    private final CountDownLatch recovered = new CountDownLatch(1);
+    private final BlockingQueue<QuorumView> views = new LinkedBlockingQueue<>();
+
+    /// The commit index that the voter reports in each feed. It sends an image in further feeds.
+    private final Queue<Long> commitIndexes = new ConcurrentLinkedQueue<>();
+
+    private volatile ClusterImage ownImage = ClusterImage.EMPTY;
     private Server voter;
 
     @BeforeEach
@@ -79,6 +92,31 @@ class MetadataFeedClientTest {
         }
     }
 
+    @Test
+    void leavesVoterFromBeforeRecoveryWithoutFollowingItsLeader() throws Exception {
+        ownImage = RecoveredImage.of(ClusterImage.EMPTY, UUID.randomUUID());
+        commitIndexes.addAll(List.of(500L, ownImage.offset()));
+        try (var client = client(this::open)) {
+            client.start();
+
+            assertThat(views.poll(10, TimeUnit.SECONDS))
+                    .extracting(QuorumView::getCommittedIndex)
+                    .isEqualTo(ownImage.offset());
+        }
+    }
+
+    @Test
+    void endsWithoutFollowingQuorumThatWasRecoveredAfterOwnImage() throws Exception {
+        ownImage = RecoveredImage.of(ClusterImage.EMPTY, UUID.randomUUID());
+        commitIndexes.add(RecoveryEpoch.nextFirstOffset(ownImage.offset()));
+        try (var client = client(this::open)) {
+            client.start();
+
+            assertThat(recovered.await(10, TimeUnit.SECONDS)).isTrue();
+            assertThat(views).isEmpty();
+        }
+    }
+
     private MetadataFeedClient client(Function<Endpoint, ManagedChannel> channels) {
         return new MetadataFeedClient(7, VOTER, channels, new FailOnceReceiver());
     }
@@ -95,6 +133,12 @@ class MetadataFeedClientTest {
                 FeedMetadataRequest request,
                 StreamObserver<FeedMetadataResponse> responseObserver) {
             feeds.incrementAndGet();
+            var commitIndex = commitIndexes.poll();
+            if (commitIndex != null) {
+                var view = QuorumView.newBuilder().setLeaderId(1).setCommittedIndex(commitIndex);
+                responseObserver.onNext(FeedMetadataResponse.newBuilder().setQuorum(view).build());
+                return;
+            }
             for (var part : MetadataFeedCodec.encodeImage(ClusterImage.EMPTY)) {
                 responseObserver.onNext(FeedMetadataResponse.newBuilder().setImage(part).build());
             }
@@ -106,7 +150,7 @@ class MetadataFeedClientTest {
 
         @Override
         public ClusterImage image() {
-            return ClusterImage.EMPTY;
+            return ownImage;
         }
 
         @Override
@@ -121,6 +165,13 @@ class MetadataFeedClientTest {
         public void onChange(ClusterImage image, ImageDelta delta) {}
 
         @Override
-        public void onQuorum(QuorumView view) {}
+        public void onQuorum(QuorumView view) {
+            views.add(view);
+        }
+
+        @Override
+        public void onQuorumRecovered() {
+            recovered.countDown();
+        }
     }
 }

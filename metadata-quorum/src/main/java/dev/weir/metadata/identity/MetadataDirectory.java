@@ -29,6 +29,9 @@ import java.util.function.BiConsumer;
 /// Thread-safe. Immutable except for the lock.
 public final class MetadataDirectory implements AutoCloseable {
 
+    /// The name of the file that holds the identity.
+    public static final String IDENTITY_FILE = MetaProperties.FILE_NAME;
+
     private static final String LOCK_NAME = ".lock";
 
     /// The real paths of the directories that this process has locked.

@@ -37,6 +37,13 @@ public record BrokersImage(
         return byId.values();
     }
 
+    /// Returns whether a broker registered before the last recovery of the quorum. Its process may
+    /// have acted on metadata that is lost, so it stays fenced until it restarts (ADR 0032).
+    public boolean predatesRecovery(BrokerState broker) {
+        return RecoveryEpoch.of(broker.registration().registrationNumber())
+                < RecoveryEpoch.of(lastRegistrationNumber);
+    }
+
     /// Returns the membership of a node id, which is `ACTIVE` unless a record has set another.
     public BrokerMembership membership(int nodeId) {
         var latest = memberships.get(nodeId);

@@ -17,6 +17,7 @@ import dev.weir.metadata.identity.DirectoryIdentity;
 import dev.weir.metadata.identity.MetadataDirectory;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.log.MetadataLog;
+import dev.weir.metadata.quorum.peer.SupersededMarker;
 import dev.weir.metadata.quorum.peer.VoterAdmissionGate;
 import dev.weir.metadata.quorum.peer.VoterIntegrityFile;
 import dev.weir.metadata.watch.ImageListener;
@@ -93,6 +94,7 @@ public final class MetadataQuorum implements AutoCloseable {
         MicrometerMetricRegistries.route(directory.identity().peerId(), config.meters());
         try {
             gate = new VoterAdmissionGate(directory, publisher::image, history::imageAt, halt);
+            gate.addresses().configure(RaftPeerIds.addresses(config.voters()));
             log =
                     RatisMetadataLog.start(
                             config,
@@ -116,6 +118,7 @@ public final class MetadataQuorum implements AutoCloseable {
         }
         controller.start(log, new RatisVoterReconfigurer(log, tuning.maxElectionTimeoutMs()));
         monitor = QuorumMemberWatchdog.start(log, reserve, tuning.snapshots().intervalMs(), halt);
+        monitor.addCheck(new VoterAddressUpdater(log, gate)::check);
         watchForDuplicate(config);
     }
 
@@ -223,6 +226,8 @@ public final class MetadataQuorum implements AutoCloseable {
         var directory =
                 MetadataDirectory.open(config.directory(), config.nodeId(), config.clusterId());
         try {
+            SupersededMarker.requireAbsent(directory.path());
+            RecoveryStaging.requireNotPending(directory.path());
             RaftGroupDirectory.check(directory);
             return new MetadataQuorum(config, configValidator, halt, directory);
         } catch (RuntimeException e) {

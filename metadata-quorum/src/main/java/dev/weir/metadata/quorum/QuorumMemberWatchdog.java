@@ -92,6 +92,11 @@ final class QuorumMemberWatchdog implements AutoCloseable {
         toleratedWorkMs = newToleratedWorkMs;
     }
 
+    /// Runs `check`, which must not block, once per second until the watchdog is closed.
+    void addCheck(Runnable check) {
+        schedulePeriodic(timer, CHECK_MS, check);
+    }
+
     /// Sets the source of the node ids that should replace this node as the leader.
     void setSuccessorSupplier(Supplier<Set<Integer>> newSuccessors) {
         successors = newSuccessors;

@@ -34,9 +34,9 @@ final class RaftGroupDirectory {
 
     /// The file that holds the term and vote, as Java properties. A full disk can leave it empty
     /// (ADR 0005).
-    private static final String VOTE_FILE = "raft-meta";
+    static final String VOTE_FILE = "raft-meta";
 
-    private static final String VOTERS_FILE = "raft-meta.conf";
+    static final String VOTERS_FILE = "raft-meta.conf";
 
     private RaftGroupDirectory() {}
 
@@ -155,7 +155,8 @@ final class RaftGroupDirectory {
         }
     }
 
-    private static Path groupPath(Path directory, DirectoryIdentity identity) {
+    /// Returns the Ratis storage directory of the group.
+    static Path groupPath(Path directory, DirectoryIdentity identity) {
         return MetadataDirectory.raftPath(directory).resolve(identity.clusterId().toString());
     }
 }

@@ -7,6 +7,9 @@ import dev.weir.metadata.record.QuorumVoter;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 
 /// Converts between Weir's voter types and Ratis peers, whose ids have the form
@@ -26,8 +29,18 @@ final class RaftPeerIds {
     }
 
     static RaftPeer peer(String peerId, String host, int port) {
-        var address = (host.indexOf(':') < 0 ? host : "[" + host + "]") + ":" + port;
-        return RaftPeer.newBuilder().setId(peerId).setAddress(address).build();
+        return RaftPeer.newBuilder().setId(peerId).setAddress(address(host, port)).build();
+    }
+
+    /// Returns the voters' addresses by node id.
+    static Map<Integer, String> addresses(List<QuorumConfig.Voter> voters) {
+        var addresses = new TreeMap<Integer, String>();
+        voters.forEach(voter -> addresses.put(voter.nodeId(), address(voter.host(), voter.port())));
+        return addresses;
+    }
+
+    static String address(String host, int port) {
+        return (host.indexOf(':') < 0 ? host : "[" + host + "]") + ":" + port;
     }
 
     static QuorumVoter voter(RaftPeer peer) {

@@ -79,6 +79,37 @@ final class VoterCluster implements AutoCloseable {
                         voter.endpoint().port()));
     }
 
+    /// Gives a stopped voter a new port, without changing the configured voters.
+    void changePort(int nodeId) {
+        voters.put(
+                nodeId,
+                new QuorumVoter(
+                        nodeId,
+                        voter(nodeId).directoryId(),
+                        new Endpoint("127.0.0.1", freePort())));
+    }
+
+    /// Starts a node whose configured voters have the current addresses of `updated`.
+    QuorumTestNode startWithAddressesOf(int nodeId, Integer... updated) {
+        var listed =
+                configured.stream()
+                        .map(
+                                each ->
+                                        List.of(updated).contains(each.nodeId())
+                                                ? new QuorumConfig.Voter(
+                                                        each.nodeId(),
+                                                        each.directoryId(),
+                                                        each.host(),
+                                                        voter(each.nodeId()).endpoint().port())
+                                                : each)
+                        .toList();
+        var node =
+                QuorumTestNode.startWithoutController(
+                        QuorumConfigFixtures.with(listed, config(nodeId)));
+        running.put(nodeId, node);
+        return node;
+    }
+
     QuorumVoter voter(int nodeId) {
         var voter = voters.get(nodeId);
         assertThat(voter).isNotNull();

@@ -271,7 +271,7 @@ final class BrokerHeartbeatManager {
     SortedSet<Integer> liveBrokers(BrokersImage brokers) {
         var live = new TreeSet<Integer>();
         for (var broker : brokers.all()) {
-            if (isStreaming(broker)) {
+            if (isStreaming(broker) && !brokers.predatesRecovery(broker)) {
                 live.add(broker.nodeId());
             }
         }

@@ -69,6 +69,15 @@ public final class GatedRaftTransport implements RpcType {
         @Override
         public GrpcServices newRaftServerRpc(RaftServer server) {
             transport = (GrpcServicesImpl) super.newRaftServerRpc(server);
+            gate.addresses()
+                    .setChangeListener(
+                            (peer, address) ->
+                                    RatisPeerProxies.replace(
+                                            transport().getProxies(),
+                                            RaftPeer.newBuilder()
+                                                    .setId(peer)
+                                                    .setAddress(address)
+                                                    .build()));
             return (GrpcServices)
                     Proxy.newProxyInstance(
                             GrpcServices.class.getClassLoader(),
@@ -102,7 +111,13 @@ public final class GatedRaftTransport implements RpcType {
             if (!gate.canVote(peer, request)) {
                 throw new IOException("this voter may not request a vote from " + peer + " yet");
             }
-            var reply = transport().requestVote(request);
+            RequestVoteReplyProto reply;
+            try {
+                reply = transport().requestVote(request);
+            } catch (IOException e) {
+                gate.onSilent(peer);
+                throw e;
+            }
             // Ratis ignores the vote of a voter with an empty log. A recovering voter has applied
             // a stronger rule, and its vote is needed after most voters have discarded their logs.
             return gate.isRecovering(peer) ? reply.toBuilder().clearLastEntry().build() : reply;

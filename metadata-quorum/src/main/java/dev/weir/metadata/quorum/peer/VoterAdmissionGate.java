@@ -35,6 +35,7 @@ import org.slf4j.LoggerFactory;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -70,6 +71,7 @@ public final class VoterAdmissionGate implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(VoterAdmissionGate.class);
 
     private final String self;
+    private final UUID clusterId;
     private final UUID start = UUID.randomUUID();
     private final Path directory;
     private final Supplier<ClusterImage> image;
@@ -82,9 +84,7 @@ public final class VoterAdmissionGate implements AutoCloseable {
     /// Must not be called while this object's monitor is held.
     private final VoterIntegrityWriter writer;
 
-    /// The address at which Ratis calls each voter: the first one that it was given, so that
-    /// `quorum.voters` overrides the log.
-    private final Map<String, String> addresses = new ConcurrentHashMap<>();
+    private final VoterAddressBook addresses = new VoterAddressBook();
 
     /// The Ratis state of each follower from this voter's most recent leadership.
     private final Map<String, FollowerInfo> followers = new ConcurrentHashMap<>();
@@ -113,6 +113,7 @@ public final class VoterAdmissionGate implements AutoCloseable {
             LongFunction<ImageLookupResult> history,
             HaltCallback halt) {
         this.self = directory.identity().peerId();
+        this.clusterId = directory.identity().clusterId();
         this.directory = directory.path();
         this.image = image;
         this.history = history;
@@ -177,7 +178,7 @@ public final class VoterAdmissionGate implements AutoCloseable {
                     if (!callers.containsKey(peer)) {
                         var caller =
                                 new VoterStatusClient(
-                                        addresses.getOrDefault(peer, address),
+                                        () -> addresses.inUse(peer, address),
                                         client -> exchange(local, peer, client));
                         callers.put(peer, caller);
                         caller.start();
@@ -187,11 +188,31 @@ public final class VoterAdmissionGate implements AutoCloseable {
 
     /// Handles the voters of a new Raft configuration. Does not block.
     void onPeers(Collection<RaftPeer> peers) {
-        peers.forEach(peer -> addresses.putIfAbsent(peer.getId().toString(), peer.getAddress()));
         var local = log;
+        for (var peer : peers) {
+            var id = peer.getId().toString();
+            addresses.onPeer(
+                    id, peer.getAddress(), local != null && !id.equals(self) && !isCalled(id));
+        }
         if (local != null) {
             var _ = Thread.ofVirtual().name("weir-voter-check").start(() -> tryRefresh(local));
         }
+    }
+
+    private synchronized boolean isCalled(String peer) {
+        return callers.containsKey(peer);
+    }
+
+    /// Checks on a voter that does not respond to Raft messages, because it may have another
+    /// address or have been recovered. Does not block.
+    public synchronized void onSilent(String peer) {
+        Optional.ofNullable(callers.get(peer))
+                .ifPresent(VoterStatusClient::requestExchangeIfSettled);
+    }
+
+    /// Returns the addresses at which this voter calls the others.
+    public VoterAddressBook addresses() {
+        return addresses;
     }
 
     private void tryRefresh(LocalRaftLogReader local) {
@@ -220,6 +241,8 @@ public final class VoterAdmissionGate implements AutoCloseable {
                         (request, observer) -> {
                             if (request.getTarget().equals(self)) {
                                 duplicates.onCalled(request.getCaller(), from);
+                                addresses.onAnnounced(
+                                        request.getCaller(), request.getCallerAddress());
                             }
                             respond(request, observer);
                         })
@@ -231,7 +254,12 @@ public final class VoterAdmissionGate implements AutoCloseable {
         try {
             response = response(request);
         } catch (RuntimeException e) {
-            observer.onError(Status.UNAVAILABLE.withDescription(e.getMessage()).asException());
+            var trailers =
+                    request.getTarget().equals(self)
+                            ? new Metadata()
+                            : VoterProbe.trailers(clusterId, image.get().offset());
+            observer.onError(
+                    Status.UNAVAILABLE.withDescription(e.getMessage()).asException(trailers));
             return;
         }
         observer.onNext(response);
@@ -291,14 +319,50 @@ public final class VoterAdmissionGate implements AutoCloseable {
             }
         } catch (RuntimeException e) {
             LOG.debug("Failed to exchange status with voter {}", peer, e);
-            if (!caller.isSlow()) {
-                synchronized (this) {
-                    admission.onUnreachable(peer);
-                }
-            }
             tryRefresh(local);
+            if (!caller.isSlow()) {
+                onCallFailed(peer, caller, VoterProbe.ofFailure(e));
+            }
             return Outcome.FAILED;
         }
+    }
+
+    private void onCallFailed(String peer, VoterStatusClient caller, VoterProbe.Result occupant) {
+        long lastIndex;
+        List<String> recorded;
+        synchronized (this) {
+            lastIndex = admission.lastIndex();
+            recorded = admission.recordedAddresses(peer);
+        }
+        if (occupant.isRecoveredAfter(clusterId, lastIndex)) {
+            // A voter with an empty log may only have an outdated quorum.voters. It keeps running,
+            // but does not vote, because the peer never counts as called.
+            if (lastIndex >= 0) {
+                haltAsSuperseded(caller.calledAddress());
+            }
+        } else if (addresses.switchAddress(peer, caller.calledAddress(), recorded)) {
+            caller.requestExchange();
+        } else {
+            synchronized (this) {
+                admission.onUnreachable(peer);
+            }
+        }
+    }
+
+    /// Blocks all votes and entries, and halts the node for good (ADR 0032).
+    private void haltAsSuperseded(String address) {
+        synchronized (this) {
+            if (isClosed || log == null) {
+                return;
+            }
+            log = null;
+        }
+        try {
+            SupersededMarker.write(directory, address);
+        } catch (QuorumException e) {
+            LOG.warn("Failed to record that this voter is superseded: {}", e.getMessage());
+        }
+        halt.halt(String.valueOf(new QuorumException.Superseded(directory).getMessage()), null);
     }
 
     private void compareWith(
@@ -311,6 +375,7 @@ public final class VoterAdmissionGate implements AutoCloseable {
                         .setCaller(self)
                         .setTarget(peer)
                         .setCallerVersion(Objects.hash(start, state()))
+                        .setCallerAddress(addresses.configured(self).orElse(""))
                         .setIncludeTopics(withTopics);
         probe.addTo(request);
         var response = caller.call(request.build());

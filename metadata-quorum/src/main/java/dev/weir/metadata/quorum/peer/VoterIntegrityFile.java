@@ -28,6 +28,8 @@ import java.util.zip.CRC32C;
 ///
 /// Not thread-safe.
 public final class VoterIntegrityFile {
+    /// The name of the file.
+    public static final String NAME = "voter-state";
 
     private static final Logger LOG = LoggerFactory.getLogger(VoterIntegrityFile.class);
 
@@ -38,7 +40,7 @@ public final class VoterIntegrityFile {
 
     /// Creates an accessor for the file in the given metadata directory.
     public VoterIntegrityFile(Path directory) {
-        this.file = directory.resolve("voter-state");
+        this.file = directory.resolve(NAME);
     }
 
     /// Reads the state. A missing or corrupt file reads as empty. That is safe, because every other

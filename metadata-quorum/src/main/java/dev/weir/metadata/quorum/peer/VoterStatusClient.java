@@ -13,11 +13,13 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
 import org.jspecify.annotations.Nullable;
 
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /// Polls another quorum voter for its status, which this voter needs before it exchanges Raft
 /// messages with it. Polling starts on request and is repeated with backoff until the two voters
@@ -42,11 +44,17 @@ final class VoterStatusClient implements AutoCloseable {
         FAILED
     }
 
-    private final String address;
+    private final Supplier<String> address;
     private final Function<VoterStatusClient, Outcome> exchange;
     private final Semaphore wakeUp = new Semaphore(0);
     private final AtomicLong peerVersion = new AtomicLong();
     private volatile boolean isClosed;
+
+    /// Whether the polling thread waits for a request, rather than for its next retry.
+    private volatile boolean isSettled;
+
+    /// The address of the last call. Accessed only by the polling thread.
+    private String calledAddress = "";
 
     /// The outcome of the next exchange to begin. Replaced only by the polling thread.
     private volatile CompletableFuture<Outcome> next = new CompletableFuture<>();
@@ -63,6 +71,11 @@ final class VoterStatusClient implements AutoCloseable {
     /// @param address the voter's quorum address, `host:port`
     /// @param exchange performs one exchange through [#call]; must not throw
     VoterStatusClient(String address, Function<VoterStatusClient, Outcome> exchange) {
+        this(() -> address, exchange);
+    }
+
+    /// Creates a client for a voter whose address may change between calls.
+    VoterStatusClient(Supplier<String> address, Function<VoterStatusClient, Outcome> exchange) {
         this.address = address;
         this.exchange = exchange;
     }
@@ -82,6 +95,13 @@ final class VoterStatusClient implements AutoCloseable {
         wakeUp.release();
     }
 
+    /// Requests an exchange, unless exchanges are being retried anyway.
+    void requestExchangeIfSettled() {
+        if (isSettled) {
+            wakeUp.release();
+        }
+    }
+
     /// Requests an exchange if the voter has restarted or changed its state since its last call.
     void onCalled(long version) {
         if (peerVersion.getAndSet(version) != version) {
@@ -93,23 +113,15 @@ final class VoterStatusClient implements AutoCloseable {
     ///
     /// @throws StatusRuntimeException if the call fails
     VoterStatusResponse call(VoterStatusRequest request) {
-        if (channel == null) {
-            channel =
-                    NettyChannelBuilder.forTarget(address)
-                            .proxyDetector(_ -> null)
-                            .usePlaintext()
-                            .disableRetry()
-                            .build();
+        var current = address.get();
+        if (channel == null || !current.equals(calledAddress)) {
+            Optional.ofNullable(channel).ifPresent(ManagedChannel::shutdownNow);
+            calledAddress = current;
+            channel = open(current);
         }
         boolean hasFailed = true;
         try {
-            var response =
-                    ClientCalls.blockingUnaryCall(
-                            channel,
-                            VoterStatusCodec.GET_STATUS,
-                            CallOptions.DEFAULT.withDeadlineAfter(
-                                    CALL_TIMEOUT_MS, TimeUnit.MILLISECONDS),
-                            request);
+            var response = call(channel, request);
             hasFailed = false;
             expiredCalls = 0;
             return response;
@@ -128,6 +140,37 @@ final class VoterStatusClient implements AutoCloseable {
         }
     }
 
+    /// Makes one call on a connection of its own.
+    ///
+    /// @throws StatusRuntimeException if the call fails
+    static VoterStatusResponse callOnce(String address, VoterStatusRequest request) {
+        var channel = open(address);
+        try {
+            return call(channel, request);
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    private static ManagedChannel open(String address) {
+        return NettyChannelBuilder.forTarget(address)
+                .proxyDetector(_ -> null)
+                .usePlaintext()
+                .disableRetry()
+                .build();
+    }
+
+    private static VoterStatusResponse call(ManagedChannel channel, VoterStatusRequest request) {
+        var options = CallOptions.DEFAULT.withDeadlineAfter(CALL_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+        return ClientCalls.blockingUnaryCall(
+                channel, VoterStatusCodec.GET_STATUS, options, request);
+    }
+
+    /// Returns the address of the last call. Only for the exchange function.
+    String calledAddress() {
+        return calledAddress;
+    }
+
     /// Returns whether the last call timed out although the voter is running, and the retry limit
     /// has not been reached. Only for the exchange function.
     boolean isSlow() {
@@ -142,8 +185,10 @@ final class VoterStatusClient implements AutoCloseable {
                 next = new CompletableFuture<>();
                 var outcome = exchange.apply(this);
                 waiting.complete(outcome);
-                long waitMs = outcome == Outcome.SETTLED ? Long.MAX_VALUE : retryMs;
+                isSettled = outcome == Outcome.SETTLED;
+                long waitMs = isSettled ? Long.MAX_VALUE : retryMs;
                 boolean isRequested = wakeUp.tryAcquire(waitMs, TimeUnit.MILLISECONDS);
+                isSettled = false;
                 wakeUp.drainPermits();
                 retryMs = isRequested ? MIN_RETRY_MS : Math.min(2 * retryMs, MAX_RETRY_MS);
             }

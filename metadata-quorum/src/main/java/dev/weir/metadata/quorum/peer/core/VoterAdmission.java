@@ -10,6 +10,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /// Decides with which other voters this voter may exchange Raft votes and log entries. It protects
 /// the quorum from cloned voters, disks restored from an old copy, and diverged logs (ADR 0024).
@@ -317,6 +318,13 @@ public final class VoterAdmission {
         return peers;
     }
 
+    /// Returns a voter's addresses in the most up-to-date known log and in this voter's log.
+    public List<String> recordedAddresses(String peer) {
+        return Stream.of(newestVoters(), own.voters())
+                .flatMap(voters -> Stream.ofNullable(voters.get(peer)))
+                .toList();
+    }
+
     /// Returns whether a voter need not be called again until it calls this one or becomes the
     /// leader.
     public boolean isSettledWith(String peer) {
@@ -337,6 +345,11 @@ public final class VoterAdmission {
 
     private boolean isDiverged(String peer) {
         return divergences.containsKey(peer);
+    }
+
+    /// Returns the last index of this voter's log or snapshot, or -1 if it has neither.
+    public long lastIndex() {
+        return own.last().index();
     }
 
     /// Returns whether the disk is known to be stale and has not caught up.

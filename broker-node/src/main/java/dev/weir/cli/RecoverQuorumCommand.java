@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.config.HostPort;
+import dev.weir.broker.config.VoterConfig;
+import dev.weir.metadata.QuorumException;
+import dev.weir.metadata.common.Endpoint;
+import dev.weir.metadata.quorum.MetadataQuorum;
+import dev.weir.metadata.quorum.QuorumRecovery;
+import dev.weir.metadata.quorum.QuorumRecovery.Plan;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
+import java.util.Locale;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+
+/// The `weir recover-quorum` command, which makes a stopped voter the only voter after a majority
+/// of the voters is lost for good (ADR 0032).
+@Command(
+        name = "recover-quorum",
+        mixinStandardHelpOptions = true,
+        description = {
+            "Makes a stopped voter the only voter, after a majority of the voters is lost for"
+                    + " good.",
+            "Metadata changes and records that only the lost nodes had are lost. If those nodes can"
+                    + " be started again, start them instead. Run this on one node only; see"
+                    + " docs/guides/disaster-recovery.md.",
+            "Without --execute it only shows how recent this node's metadata is and what may be"
+                    + " lost. The replaced files are kept in a subdirectory before-recovery-TIME of"
+                    + " the metadata directory. If the command is interrupted, run it again."
+        },
+        exitCodeListHeading = "%nExit codes:%n",
+        exitCodeList = {
+            "0:The preview was shown, or this node is the only voter.",
+            "1:The node is running or has no metadata log, a majority is running, or another node"
+                    + " has newer metadata or has already been recovered.",
+            "2:The arguments are invalid."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  weir recover-quorum --config weir.properties",
+            "  weir recover-quorum --config weir.properties --execute"
+        })
+final class RecoverQuorumCommand implements Callable<Integer> {
+    private static final DateTimeFormatter TIME =
+            DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss.SSS'Z'", Locale.ROOT);
+
+    @Option(
+            names = "--config",
+            required = true,
+            paramLabel = "FILE",
+            description = "The node's configuration file.")
+    private Path file = Path.of("");
+
+    @Option(names = "--execute", description = "Make this node the only voter.")
+    private boolean isExecuted;
+
+    @Option(
+            names = "--output",
+            paramLabel = "text|json",
+            defaultValue = "text",
+            description = "Output format. Default: ${DEFAULT-VALUE}.")
+    private ClientCommand.OutputFormat output = ClientCommand.OutputFormat.TEXT;
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // set by picocli
+    private CommandSpec spec;
+
+    @Override
+    public Integer call() {
+        var config = BrokerConfig.load(file);
+        var configured = new TreeMap<Integer, Endpoint>();
+        config.quorumVoters()
+                .forEach(voter -> configured.put(voter.nodeId(), endpoint(voter.address())));
+        var address =
+                configured.getOrDefault(
+                        config.nodeId(), endpoint(config.quorumAdvertisedAddress()));
+        var backup =
+                config.metadataDir()
+                        .resolve(
+                                "before-recovery-"
+                                        + TIME.format(ZonedDateTime.now(ZoneOffset.UTC)));
+        Plan plan;
+        try (var recovery = open(config)) {
+            plan = recovery.plan(configured);
+            if (isExecuted) {
+                recovery.execute(plan, address, backup);
+            }
+        }
+        var voter =
+                new VoterConfig(
+                        config.nodeId(),
+                        new HostPort(address.host(), address.port()),
+                        MetadataQuorum.identityOf(config.metadataDir())
+                                .orElseThrow()
+                                .directoryId());
+        var out = spec.commandLine().getOut();
+        if (output == ClientCommand.OutputFormat.JSON) {
+            out.println(json(plan, voter, backup));
+        } else {
+            print(out, plan, voter, backup);
+        }
+        out.flush();
+        return 0;
+    }
+
+    private static QuorumRecovery open(BrokerConfig config) {
+        try {
+            return QuorumRecovery.open(config.metadataDir(), config.nodeId());
+        } catch (QuorumException.DirectoryLocked _) {
+            throw new CommandFailedException(
+                    "%s is in use: stop node %d, and run this again"
+                            .formatted(config.metadataDir(), config.nodeId()));
+        } catch (QuorumException.NotFormatted _) {
+            throw new CommandFailedException(
+                    config.metadataDir()
+                            + " has no metadata log: run this on a node that was a voter");
+        }
+    }
+
+    private static Endpoint endpoint(HostPort address) {
+        return new Endpoint(address.host(), address.port());
+    }
+
+    private JsonBuilder json(Plan plan, VoterConfig voter, Path backup) {
+        boolean isChanged = isExecuted && !(plan instanceof Plan.AlreadySoleVoter);
+        var json =
+                JsonBuilder.object()
+                        .put("nodeId", voter.nodeId())
+                        .put(
+                                "state",
+                                switch (plan) {
+                                    case Plan.AlreadySoleVoter _ -> "soleVoter";
+                                    case Plan.Interrupted _ -> "interrupted";
+                                    case Plan.Recoverable _ -> "recoverable";
+                                })
+                        .put("executed", isChanged)
+                        .put("voter", voter.toString())
+                        .put("backup", isChanged ? backup.toString() : null);
+        if (plan instanceof Plan.Recoverable recoverable) {
+            new QuorumRecoveryPreview(voter.nodeId(), recoverable).addTo(json);
+        }
+        return json;
+    }
+
+    private void print(PrintWriter out, Plan plan, VoterConfig voter, Path backup) {
+        switch (plan) {
+            case Plan.AlreadySoleVoter _ -> {
+                out.printf(
+                        "Node %d is already the only voter, so nothing was changed. Start"
+                                + " it.%nvoter %s%n",
+                        voter.nodeId(), voter);
+                return;
+            }
+            case Plan.Interrupted _ ->
+                    out.println(
+                            "An earlier recovery was interrupted. The node does not start until it"
+                                    + " is completed.");
+            case Plan.Recoverable recoverable ->
+                    new QuorumRecoveryPreview(voter.nodeId(), recoverable).print(out);
+        }
+        out.println();
+        if (isExecuted) {
+            out.printf(
+                    "Node %d is now the only voter. The replaced files are in %s.%nvoter %s%n",
+                    voter.nodeId(), backup, voter);
+        } else {
+            out.printf(
+                    "Nothing was changed. Add --execute to make node %d the only voter.%n",
+                    voter.nodeId());
+        }
+        out.println();
+        out.println("After the recovery (see docs/guides/disaster-recovery.md):");
+        out.println(
+                "  1. Start this node, and restart the surviving brokers that were not voters.");
+        out.println(
+                "  2. Format and start new nodes, with the ids of the lost nodes or with new ids.");
+        out.println("  3. Choose three voters with 'weir cluster voters'.");
+        out.println(
+                "  4. Run 'weir cluster decommission ID' for each lost node whose id you did not"
+                        + " reuse.");
+    }
+}

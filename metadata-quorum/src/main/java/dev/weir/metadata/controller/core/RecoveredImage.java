@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.controller.core;
+
+import dev.weir.metadata.common.ConfigScope;
+import dev.weir.metadata.config.TopicDefaults;
+import dev.weir.metadata.image.BrokersImage;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.RecoveryEpoch;
+import dev.weir.metadata.record.BrokerFenced;
+import dev.weir.metadata.record.ConfigSet;
+import dev.weir.metadata.record.MetadataRecord;
+import dev.weir.metadata.record.PartitionChanged;
+import dev.weir.metadata.record.PartitionState;
+import dev.weir.metadata.record.ProducerIdsAllocated;
+
+import java.util.ArrayList;
+import java.util.OptionalInt;
+import java.util.UUID;
+
+/// Computes the metadata with which a cluster continues after `weir recover-quorum` (ADR 0032).
+///
+/// The lost voters may have committed changes that the survivor lacks, and brokers and clients may
+/// have acted on them. The result reuses no leader epoch, producer id, registration number or
+/// metadata offset of those changes.
+public final class RecoveredImage {
+    /// Far more leader changes of one partition than a surviving voter can have missed.
+    private static final int SKIPPED_LEADER_EPOCHS = 1_000_000;
+
+    private static final long SKIPPED_PRODUCER_IDS = 1_000_000_000_000L;
+
+    private RecoveredImage() {}
+
+    /// Returns the recovered image, in which all brokers are fenced and no partition has a leader.
+    ///
+    /// The ISR and ELR are unchanged, and no epoch is marked as unclean. A replica that has more
+    /// committed records than the next leader therefore keeps them and reports that leader.
+    ///
+    /// @param last the survivor's latest image
+    /// @param metadataId a new random id for the metadata log. It makes brokers keep the files of
+    ///   partitions that `last` lacks as orphans, instead of deleting them.
+    public static ClusterImage of(ClusterImage last, UUID metadataId) {
+        var records = new ArrayList<MetadataRecord>();
+        for (var broker : last.brokers().all()) {
+            records.add(
+                    new BrokerFenced(broker.nodeId(), broker.registration().registrationNumber()));
+        }
+        for (var topic : last.topics().all()) {
+            for (int index = 0; index < topic.partitions().size(); index++) {
+                var next = withoutLeader(topic.partitions().get(index));
+                records.add(PartitionChanged.to(topic.topicId(), index, next));
+            }
+        }
+        records.add(new ProducerIdsAllocated(last.nextProducerId() + SKIPPED_PRODUCER_IDS, 1));
+        if (TopicDefaults.metadataId(last).isPresent()) {
+            records.add(
+                    new ConfigSet(
+                            new ConfigScope.Cluster(),
+                            TopicDefaults.METADATA_ID,
+                            metadataId.toString()));
+        }
+        var next = last.with(records);
+        long offset = RecoveryEpoch.nextFirstOffset(last.offset());
+        var brokers = new BrokersImage(next.brokers().byId(), offset, next.brokers().memberships());
+        return new ClusterImage(
+                offset,
+                next.activation(),
+                next.features(),
+                next.topics(),
+                brokers,
+                next.configs(),
+                next.nextProducerId());
+    }
+
+    private static PartitionState withoutLeader(PartitionState state) {
+        return state.toBuilder()
+                .leader(OptionalInt.empty())
+                .leaderEpoch(Math.addExact(state.leaderEpoch(), SKIPPED_LEADER_EPOCHS))
+                .partitionEpoch(state.partitionEpoch() + 1)
+                .build();
+    }
+}

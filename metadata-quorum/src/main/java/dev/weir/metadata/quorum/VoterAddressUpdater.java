@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.quorum;
+
+import dev.weir.metadata.quorum.peer.VoterAdmissionGate;
+import dev.weir.metadata.quorum.peer.VoterProbe;
+
+import org.apache.ratis.protocol.RaftPeer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/// Records a voter's new address in the Raft configuration, like `UpdateVoter` in KIP-853 (ADR
+/// 0032). It acts only on the leader.
+///
+/// A voter announces its own entry of `quorum.voters` in every status call. The leader records that
+/// address if the voter responds there and no longer responds at the address in use.
+///
+/// Thread-safe.
+final class VoterAddressUpdater {
+    private static final Logger LOG = LoggerFactory.getLogger(VoterAddressUpdater.class);
+
+    /// The time without a response after which the gate checks on a follower.
+    private static final long SILENT_MS = 3_000;
+
+    private static final long CHANGE_TIMEOUT_MS = 30_000;
+
+    private final RatisMetadataLog log;
+    private final VoterAdmissionGate gate;
+    private final AtomicBoolean isUpdating = new AtomicBoolean();
+
+    VoterAddressUpdater(RatisMetadataLog log, VoterAdmissionGate gate) {
+        this.log = log;
+        this.gate = gate;
+    }
+
+    /// Starts an update if one is due. Call it periodically. Does not block.
+    void check() {
+        try {
+            if (!log.isLeader()) {
+                return;
+            }
+            log.liveVoters().contacts().stream()
+                    .filter(contact -> contact.elapsedMs() > SILENT_MS)
+                    .forEach(contact -> gate.onSilent(contact.peerId().toString()));
+            boolean isDue =
+                    log.voters().stream()
+                            .anyMatch(
+                                    voter ->
+                                            voter.getPriority() != 0
+                                                    || newAddress(voter).isPresent());
+            if (isDue && isUpdating.compareAndSet(false, true)) {
+                var _ = Thread.ofVirtual().name("weir-voter-address").start(this::updateSafely);
+            }
+        } catch (RuntimeException e) {
+            LOG.debug("Failed to read the state of a Raft server that is closing", e);
+        }
+    }
+
+    /// Returns the address that a voter claims, if it differs from the recorded one.
+    private Optional<String> newAddress(RaftPeer voter) {
+        var id = voter.getId().toString();
+        var addresses = gate.addresses();
+        return (voter.getId().equals(log.peerId())
+                        ? addresses.configured(id)
+                        : addresses.announced(id))
+                .filter(address -> !address.equals(voter.getAddress()));
+    }
+
+    private void updateSafely() {
+        try {
+            update();
+        } catch (ExecutionException | TimeoutException | RuntimeException e) {
+            LOG.debug("Failed to record the address of a voter; the next check retries", e);
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        } finally {
+            isUpdating.set(false);
+        }
+    }
+
+    /// Ratis ignores a configuration change that affects only addresses, but accepts one that also
+    /// affects a priority. The leader therefore raises its own priority, which causes no election,
+    /// and then resets it. The next leader does the latter if this one fails in between.
+    private void update() throws ExecutionException, InterruptedException, TimeoutException {
+        var current = List.copyOf(log.voters());
+        var verified = new HashMap<RaftPeer, String>();
+        for (var voter : current) {
+            newAddress(voter)
+                    .filter(address -> isVerified(voter, address))
+                    .ifPresent(address -> verified.put(voter, address));
+        }
+        if (!verified.isEmpty() && setVoters(current, verified, hasPriorities(current) ? 0 : 1)) {
+            verified.forEach(
+                    (voter, address) ->
+                            LOG.info(
+                                    "Changed the address of voter {} from {} to {}",
+                                    RaftPeerIds.nodeId(voter.getId()),
+                                    voter.getAddress(),
+                                    address));
+        }
+        var updated = List.copyOf(log.voters());
+        if (hasPriorities(updated)) {
+            var _ = setVoters(updated, Map.of(), 0);
+        }
+    }
+
+    private static boolean hasPriorities(List<RaftPeer> voters) {
+        return voters.stream().anyMatch(voter -> voter.getPriority() != 0);
+    }
+
+    private boolean isVerified(RaftPeer voter, String address) {
+        var id = voter.getId().toString();
+        if (voter.getId().equals(log.peerId())) {
+            return VoterProbe.isRunning(id, address);
+        }
+        var inUse = gate.addresses().inUse(id, voter.getAddress());
+        if (inUse.equals(address)
+                || (!VoterProbe.isRunning(id, inUse) && VoterProbe.isRunning(id, address))) {
+            return true;
+        }
+        gate.addresses().dismiss(id, address);
+        return false;
+    }
+
+    private boolean setVoters(
+            List<RaftPeer> current, Map<RaftPeer, String> addresses, int leaderPriority)
+            throws ExecutionException, InterruptedException, TimeoutException {
+        var next =
+                current.stream()
+                        .map(
+                                voter ->
+                                        RaftPeer.newBuilder(voter)
+                                                .setAddress(
+                                                        addresses.getOrDefault(
+                                                                voter, voter.getAddress()))
+                                                .setPriority(
+                                                        voter.getId().equals(log.peerId())
+                                                                ? leaderPriority
+                                                                : 0)
+                                                .build())
+                        .toList();
+        return log.setVoters(current, next)
+                .get(CHANGE_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                .isSuccess();
+    }
+}

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.quorum.peer;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+
+/// Tracks the quorum address at which this voter calls each other voter (ADR 0032).
+///
+/// The address in use is replaced only when calls to it fail and the voter responds at another
+/// address from `quorum.voters` or from the Raft configuration. An address that a voter announces
+/// is never used directly, because the caller may be a clone. The leader must record it in the Raft
+/// configuration first.
+///
+/// Voters are identified by peer id, and addresses have the form `host:port`. Thread-safe.
+public final class VoterAddressBook {
+    private static final Logger LOG = LoggerFactory.getLogger(VoterAddressBook.class);
+
+    private final Map<String, String> inUse = new ConcurrentHashMap<>();
+    private final Map<String, String> announced = new ConcurrentHashMap<>();
+    private volatile Map<Integer, String> configured = Map.of();
+    private volatile BiConsumer<String, String> changeListener = (_, _) -> {};
+
+    VoterAddressBook() {}
+
+    /// Sets the addresses from `quorum.voters`, by node id. Call it before the Raft server starts.
+    public void configure(Map<Integer, String> addresses) {
+        configured = Map.copyOf(addresses);
+    }
+
+    /// Sets the listener that receives a voter and its new address in use. It must not block.
+    void setChangeListener(BiConsumer<String, String> listener) {
+        changeListener = listener;
+    }
+
+    /// Returns the address that `quorum.voters` lists for the voter's node.
+    public Optional<String> configured(String voter) {
+        return Optional.ofNullable(configured.get(VoterAdmissionMessages.nodeId(voter)));
+    }
+
+    /// Returns the address at which the voter is called, or `fallback` if Ratis does not know it.
+    public String inUse(String voter, String fallback) {
+        return inUse.getOrDefault(voter, fallback);
+    }
+
+    /// Notes an address that is being passed to Ratis, which keeps the first one for each voter.
+    ///
+    /// @param isJoining whether the voter is not a member yet. It may have been one before, at
+    ///   another address.
+    void onPeer(String voter, String address, boolean isJoining) {
+        var before = inUse.putIfAbsent(voter, address);
+        if (isJoining && before != null && !before.equals(address)) {
+            use(voter, address);
+        }
+    }
+
+    /// Looks for a voter that does not respond at `failed`, and switches to the address at which it
+    /// does. Blocks for up to three seconds per other address.
+    ///
+    /// @param recorded the voter's addresses in Raft configurations
+    /// @return whether the address in use has changed
+    boolean switchAddress(String voter, String failed, List<String> recorded) {
+        var others = new LinkedHashSet<>(recorded);
+        configured(voter).ifPresent(others::add);
+        others.remove(failed);
+        for (var address : others) {
+            if (VoterProbe.isRunning(voter, address)) {
+                LOG.info(
+                        "Voter {} responds at {} instead of {}",
+                        VoterAdmissionMessages.nodeId(voter),
+                        address,
+                        failed);
+                use(voter, address);
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private void use(String voter, String address) {
+        inUse.put(voter, address);
+        changeListener.accept(voter, address);
+    }
+
+    /// Notes the address that a caller claims for itself. Unknown callers are ignored, which bounds
+    /// the number of entries.
+    void onAnnounced(String voter, String address) {
+        if (!address.isEmpty() && inUse.containsKey(voter)) {
+            announced.put(voter, address);
+        }
+    }
+
+    /// Returns the address that a voter last claimed for itself, which is not verified.
+    public Optional<String> announced(String voter) {
+        return Optional.ofNullable(announced.get(voter));
+    }
+
+    /// Forgets an announcement until the voter repeats it.
+    public void dismiss(String voter, String address) {
+        announced.remove(voter, address);
+    }
+}
