@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.replica.CatchUpThrottles;
 import dev.weir.broker.ShutdownSequence.Component;
 import dev.weir.broker.admin.LocalNodeStorageAdmin;
 import dev.weir.broker.admin.RetentionWarningMonitor;
@@ -205,7 +206,8 @@ public final class BrokerNode implements AutoCloseable {
         shutdown.add(Component.METERS, metrics::close);
         var links = new DeferredReplicaLinks();
         var requests = new ControllerRequestRelay();
-        var ports = new PartitionDependencies(links, requests, this::onReplicationBytesHeld);
+        var throttles = CatchUpThrottles.unlimited();
+var ports = new PartitionDependencies(links, requests, throttles, this::onReplicationBytesHeld);
         var data =
                 DataDirectories.open(
                         ComponentConfigs.dataDirectory(config),
@@ -234,7 +236,8 @@ public final class BrokerNode implements AutoCloseable {
         problems.addSource(metadata::duplicate);
         state.setStartupBlockerSource(metadata::startBlocker);
         warnIfOlderCopy(data, metadata);
-        var loop = loops.workers().next();
+        startThrottles(throttles, source);
+var loop = loops.workers().next();
         var replication = startReplication(data, links, metadata.channels(), loop);
         links.setReader(new RepairFetcher(peerChannels(metadata.channels(), replication))::read);
         NodeGauges.register(
@@ -300,7 +303,13 @@ public final class BrokerNode implements AutoCloseable {
         var _ = metadata.source().subscribe(detector);
     }
 
-    private NodeMetadataAccess startMetadata(EventLoops loops) {
+    /// The subscription ends when the metadata source is closed.
+private void startThrottles(CatchUpThrottles throttles, MetadataSource source) {
+ NodeGauges.registerThrottles(metrics, throttles);
+ var _ = source.subscribe(new CatchUpThrottleUpdater(config.nodeId(), throttles));
+}
+
+private NodeMetadataAccess startMetadata(EventLoops loops) {
         var metadata =
                 config.isObserver()
                         ? new ObserverMetadata(config, loops, halt)

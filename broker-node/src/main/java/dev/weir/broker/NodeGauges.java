@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.replica.CatchUpThrottles;
 import dev.weir.broker.group.core.GroupMemoryBudget;
 import dev.weir.broker.lifecycle.GcMonitor;
 import dev.weir.broker.limits.FetchMemoryLimiter;
@@ -128,7 +129,14 @@ final class NodeGauges {
         metrics.gauge(NodeMetric.GROUP_MEMORY_LIMIT, memory::limitBytes);
     }
 
-    static void registerLaneBudgets(NodeMetrics metrics, Collection<MemoryBudget> budgets) {
+    static void registerThrottles(NodeMetrics metrics, CatchUpThrottles throttles) {
+ metrics.count(NodeMetric.CATCHUP_SENT, throttles.outgoing()::transferredBytes);
+ metrics.count(NodeMetric.CATCHUP_RECEIVED, throttles.incoming()::transferredBytes);
+ metrics.gauge(NodeMetric.CATCHUP_SEND_LIMIT, throttles.outgoing()::bytesPerSecond);
+ metrics.gauge(NodeMetric.CATCHUP_RECEIVE_LIMIT, throttles.incoming()::bytesPerSecond);
+}
+
+static void registerLaneBudgets(NodeMetrics metrics, Collection<MemoryBudget> budgets) {
         metrics.gauge(
                 NodeMetric.REPLICATION_BUDGET_USED,
                 () -> budgets.stream().mapToLong(MemoryBudget::usedBytes).sum());

@@ -4,22 +4,23 @@ package dev.weir.replica;
 import java.util.function.LongConsumer;
 
 /// The outbound dependencies of a replica: its connections to other replicas and to the controller,
-/// and a callback for memory accounting.
+/// the limits of its catch-up traffic, and a callback for memory accounting.
 ///
 /// @param links sends messages to the other replicas
 /// @param controller sends requests to the controller
+/// @param throttles shared by all replicas of the node
 /// @param onBytesHeld called with the size of produced data that is retained to be sent to
 ///   followers, and with the negated size when it is released. May be called on any thread; must
 ///   not block or run unrelated work
 public record PartitionDependencies(
-        ReplicaLinks links, ReplicaControllerChannel controller, LongConsumer onBytesHeld) {
+        ReplicaLinks links, ReplicaControllerChannel controller, CatchUpThrottles throttles, LongConsumer onBytesHeld) {
 
     /// Ports that discard all messages and are never writable.
     public static final PartitionDependencies NONE =
             new PartitionDependencies(ReplicaLinks.NONE, ReplicaControllerChannel.NONE);
 
-    /// Creates ports without memory accounting.
+    /// Creates ports without a throttle and without memory accounting.
     public PartitionDependencies(ReplicaLinks links, ReplicaControllerChannel controller) {
-        this(links, controller, _ -> {});
+        this(links, controller, CatchUpThrottles.unlimited(), _ -> {});
     }
 }

@@ -104,7 +104,11 @@ final class FollowerState implements EpochState {
         return accepted && isInIsr();
     }
 
-    private ReplicationLane laneByIsr() {
+    boolean isCurrent(ReplicationSessionId id) {
+ return id.equals(session);
+}
+
+private ReplicationLane laneByIsr() {
         return isInIsr() ? ReplicationLane.IN_SYNC : ReplicationLane.CATCHING_UP;
     }
 

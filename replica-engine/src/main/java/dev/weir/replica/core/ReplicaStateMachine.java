@@ -29,6 +29,9 @@ public final class ReplicaStateMachine {
     /// The flush interval for topics with durability `replicated`.
     private static final long FLUSH_MS = 250;
 
+/// Bounds the session requests that are kept from nodes that are not known as replicas.
+private static final int MAX_EARLY_OPENS = 16;
+
     private final ReplicaContext context;
     private final LogEndOffsets ends;
     private final CommittedPartitionState committed;
@@ -38,7 +41,7 @@ public final class ReplicaStateMachine {
     private ReplicaRole role = new ReplicaRole.Follower(PartitionAssignment.NO_LEADER, -1);
     private EpochState epochState;
 
-    /// The last session request of each follower that is in a newer leader epoch than this replica.
+    /// The last session request of each follower that has newer metadata than this replica.
     private final TreeMap<Integer, ReplicaMessage.OpenSession> earlyOpens = new TreeMap<>();
 
     /// The newest metadata change that arrived during a truncation.
@@ -147,7 +150,12 @@ public final class ReplicaStateMachine {
                 : 0;
     }
 
-    private boolean followsInSync() {
+    /// Returns whether this replica is a follower whose current replication session is `session`.
+public boolean isFollowingIn(ReplicationSessionId session) {
+ return epochState instanceof FollowerState follower && follower.isCurrent(session);
+}
+
+private boolean followsInSync() {
         return epochState instanceof FollowerState follower && follower.isInSync();
     }
 
@@ -258,20 +266,23 @@ public final class ReplicaStateMachine {
         checkNoAppendInFlight("a replication event");
         if (event instanceof ReplicaEvent.Received(int fromNode, ReplicaMessage message)
                 && message instanceof ReplicaMessage.OpenSession open
-                && open.leaderEpoch() > role.leaderEpoch()) {
+                && isEarly(fromNode, open)) {
             // The follower received the new metadata first. Respond once it has arrived here too.
-            if (committed.replica(fromNode).isPresent()) {
-                earlyOpens.put(fromNode, open);
-            }
+            if (earlyOpens.size() < MAX_EARLY_OPENS || committed.replica(fromNode).isPresent()) { earlyOpens.put(fromNode, open); }
             return;
         }
         epochState.onEvent(event);
     }
 
-    private void processEarlyOpens() {
+    /// A reassignment adds a replica without raising the leader epoch.
+private boolean isEarly(int fromNode, ReplicaMessage.OpenSession open) {
+ return open.leaderEpoch() > role.leaderEpoch() || (open.leaderEpoch() == role.leaderEpoch() && committed.replica(fromNode).isEmpty());
+}
+
+private void processEarlyOpens() {
         for (var fromNode : List.copyOf(earlyOpens.keySet())) {
             var open = earlyOpens.get(fromNode);
-            if (open != null && open.leaderEpoch() <= role.leaderEpoch()) {
+            if (open != null && !isEarly(fromNode, open)) {
                 earlyOpens.remove(fromNode);
                 epochState.onEvent(new ReplicaEvent.Received(fromNode, open));
             }

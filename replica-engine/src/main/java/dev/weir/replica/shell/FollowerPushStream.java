@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
+import dev.weir.replica.core.CatchUpPriority;
+import java.util.List;
 import dev.weir.log.LogException;
 import dev.weir.log.LogSlice;
 import dev.weir.log.PartitionLog;
@@ -25,7 +27,8 @@ import java.util.function.Consumer;
 ///
 /// A follower that is caught up is sent the batches just appended, from their original buffers.
 /// Memory-mapped data is read inline and sent without a copy. Other data is read by a reader
-/// thread, one read at a time.
+/// thread, one read at a time. On the catch-up lane, a [CatchUpPacer] limits the rate, and all reads
+/// use a reader thread, because old data may have left the page cache even if it is mapped.
 ///
 /// Not thread-safe: confined to the partition's mailbox. At most [#WINDOW_BYTES] are
 /// unacknowledged, except that the first batch is always sent.
@@ -52,7 +55,17 @@ final class FollowerPushStream {
     private final Consumer<PartitionMailboxMessage> mailbox;
 
     private final ArrayDeque<UnackedPush> unacked = new ArrayDeque<>();
-    private long unackedBytes;
+    
+/// `null` on the in-sync lane, and once the stream has stopped.
+private @Nullable CatchUpPacer pacer;
+
+/// Whether the batches that are being read count toward the catch-up throttle.
+private boolean isReadThrottled;
+
+/// The size of the next batches if they did not fit into the window, otherwise 0.
+private int blockedBytes;
+
+private long unackedBytes;
     private long nextOffset;
     private boolean pushDue = true;
     private boolean hasPushed;
@@ -84,18 +97,19 @@ final class FollowerPushStream {
     }
 
     /// @param leaderEpoch the current leader epoch
-    /// @param mailbox submits tasks to the partition's mailbox
+    /// @param pacer `null` on the in-sync lane; closed when the stream stops
+/// @param mailbox submits tasks to the partition's mailbox
     FollowerPushStream(
             PartitionLog log,
             PartitionContext context,
             ReplicaEffect.StartPush target,
-            int leaderEpoch,
-            Consumer<PartitionMailboxMessage> mailbox) {
+            int leaderEpoch, @Nullable CatchUpPacer pacer, Consumer<PartitionMailboxMessage> mailbox) {
         this.log = log;
         this.context = context;
         this.target = target;
         this.leaderEpoch = leaderEpoch;
-        this.mailbox = mailbox;
+        this.pacer = pacer;
+this.mailbox = mailbox;
         this.nextOffset = target.fromOffset();
     }
 
@@ -141,9 +155,13 @@ final class FollowerPushStream {
     }
 
     /// Stops the stream permanently.
-    void stop() {
-        stopped = true;
-    }
+    void stop() { stopped = true; if (pacer != null) { pacer.close(); pacer = null; } }
+
+void setPriority(CatchUpPriority priority) { if (pacer != null) { pacer.setPriority(priority); } }
+
+void onAppended(List<ByteBuffer> batches) { if (pacer != null) { pacer.onAppended(batches.stream().mapToLong(ByteBuffer::remaining).sum()); } }
+
+void onAck(ReplicaMessage.Ack ack) { if (pacer != null && ack.session().equals(target.session())) { pacer.onAck(ack); } }
 
     /// Sends as many pushes as the limits allow.
     ///
@@ -154,7 +172,7 @@ final class FollowerPushStream {
         for (var pushes = 0; !stopped && !waitsForLink && !waitsForTurn; pushes++) {
             var hasWindow =
                     WINDOW_BYTES - unackedBytes >= PUSH_BYTES
-                            && unacked.size() < MAX_UNACKED_PUSHES;
+                            && fits(blockedBytes) && unacked.size() < MAX_UNACKED_PUSHES;
             var hasMore =
                     !waitsForRead && !readRejected && hasWindow && nextOffset < log.logEndOffset();
             if (!hasMore && !pushDue) {
@@ -173,7 +191,7 @@ final class FollowerPushStream {
             }
             if (!hasMore || !pushNext(view, justAppended)) {
                 if (pushDue) {
-                    push(view, PushedBatches.NONE, nextOffset);
+                    push(view, PushedBatches.NONE, nextOffset, false);
                 }
                 return;
             }
@@ -188,12 +206,11 @@ final class FollowerPushStream {
     private boolean pushNext(
             ReplicaStateSnapshot view, @Nullable JustAppendedBatches justAppended) {
         if (justAppended == null || justAppended.baseOffset() != nextOffset) {
-            return read(view);
-        }
+            return pacer == null ? read(view) : readPaced(pacer); }
         if (!fits(justAppended.sizeBytes())) {
             return false;
         }
-        push(view, justAppended.retain(), justAppended.endOffset());
+        push(view, justAppended.retain(), justAppended.endOffset(), false);
         return true;
     }
 
@@ -202,8 +219,7 @@ final class FollowerPushStream {
             return switch (log.read(nextOffset, PUSH_BYTES, log.logEndOffset(), false)) {
                 case ReadResult.Batches(var slice) -> push(view, slice);
                 case ReadResult.WouldBlock _ -> {
-                    readCold();
-                    yield false;
+                    readCold(PUSH_BYTES); yield false;
                 }
                 case ReadResult.OutOfRange _ -> {
                     fail();
@@ -216,7 +232,14 @@ final class FollowerPushStream {
         }
     }
 
-    private void readCold() {
+    /// Starts a read if the throttle permits one. Returns `false`, because nothing is sent yet.
+private boolean readPaced(CatchUpPacer limit) {
+ var permit = limit.tryAcquire();
+ if (permit != null) { isReadThrottled = permit.isThrottled(); readCold(permit.maxBytes()); }
+ return false;
+}
+
+private void readCold(int maxBytes) {
         var from = nextOffset;
         try {
             context.threads()
@@ -225,7 +248,7 @@ final class FollowerPushStream {
                             () -> {
                                 PartitionMailboxMessage done;
                                 try {
-                                    var read = log.read(from, PUSH_BYTES, log.logEndOffset(), true);
+                                    var read = log.read(from, maxBytes, log.logEndOffset(), true);
                                     done = new PartitionMailboxMessage.PushReadDone(this, read);
                                 } catch (RuntimeException e) {
                                     done = new PartitionMailboxMessage.PushReadFailed(this, e);
@@ -256,8 +279,7 @@ final class FollowerPushStream {
     }
 
     private boolean push(ReplicaStateSnapshot view, LogSlice slice) {
-        if (slice.sizeBytes() == 0 || !fits(slice.sizeBytes())) {
-            slice.release();
+        if (slice.sizeBytes() == 0 || !fits(slice.sizeBytes())) { blockedBytes = slice.sizeBytes(); slice.release();
             return false;
         }
         if (slice.baseOffset() < nextOffset) {
@@ -266,7 +288,8 @@ final class FollowerPushStream {
             fail();
             return false;
         }
-        push(view, new SliceBatches(slice), slice.nextOffset());
+        blockedBytes = 0;
+push(view, new SliceBatches(slice), slice.nextOffset(), isReadThrottled);
         return true;
     }
 
@@ -274,15 +297,16 @@ final class FollowerPushStream {
         return unackedBytes == 0 || unackedBytes + bytes <= WINDOW_BYTES;
     }
 
-    private void push(ReplicaStateSnapshot view, PushedBatches batches, long endOffset) {
+    private void push(ReplicaStateSnapshot view, PushedBatches batches, long endOffset, boolean isThrottled) {
         if (!hasPushed && batches.sizeBytes() > PUSH_BYTES) {
             // The first push confirms the session, and the follower waits only briefly for it.
-            push(view, PushedBatches.NONE, nextOffset);
+            push(view, PushedBatches.NONE, nextOffset, false);
         }
         hasPushed = true;
         if (batches.sizeBytes() > 0) {
             unacked.add(new UnackedPush(endOffset, batches.sizeBytes()));
             unackedBytes += batches.sizeBytes();
+if (pacer != null) { pacer.onPushed(batches.sizeBytes(), isThrottled); }
         }
         var message =
                 new ReplicaMessage.Push(
@@ -291,7 +315,7 @@ final class FollowerPushStream {
                         nextOffset,
                         batches,
                         view.highWatermark(),
-                        log.logStartOffset());
+                        log.logStartOffset(), isThrottled);
         nextOffset = endOffset;
         pushDue = false;
         context.ports().links().send(target.follower(), target.lane(), log.partition(), message);
@@ -314,8 +338,7 @@ final class FollowerPushStream {
 
     private void fail() {
         if (!stopped) {
-            stopped = true;
-            mailbox.accept(new PartitionMailboxMessage.PushEnded(this));
+            stop(); mailbox.accept(new PartitionMailboxMessage.PushEnded(this));
         }
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
+import dev.weir.replica.core.CatchUpPriority;
 import dev.weir.log.FlushResult;
 import dev.weir.log.FlushTicket;
 import dev.weir.log.LogConfig;
@@ -52,7 +53,8 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
     private final TruncationTask truncation;
     private final LogCleanupCoordinator cleanup;
     private final FollowerPushStreams pushStreams;
-    private final DeferredEffects deferredEffects;
+    private final CatchUpCreditIssuer credit;
+private final DeferredEffects deferredEffects;
     private final AppendRejectionTracker appendRejections;
     private final LookupsAwaitingFlush<Runnable> flushWaiters = new LookupsAwaitingFlush<>();
 
@@ -93,7 +95,8 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
         this.truncation = new TruncationTask(log, context.threads().blockingIo(), this::post);
         this.cleanup = new LogCleanupCoordinator(log, context.threads(), this::post);
         this.pushStreams = new FollowerPushStreams(log, context, this::post);
-        this.deferredEffects = new DeferredEffects(log.partition(), context.ports());
+        this.credit = new CatchUpCreditIssuer(context.ports().throttles().incoming(), () -> post(new PartitionMailboxMessage.ThrottleGranted()));
+this.deferredEffects = new DeferredEffects(log.partition(), context.ports());
         this.appendRejections = new AppendRejectionTracker(log.partition());
         this.view = replica.view();
         this.wantsTicks = view.wantsTicks();
@@ -157,7 +160,10 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
             case PartitionMailboxMessage.ApplyImage(var config, var image) -> {
                 pendingConfig = config;
                 configure();
-                step(image);
+var priority = CatchUpPriority.of(image.assignment(), image.config());
+pushStreams.setPriority(priority);
+credit.setPriority(priority);
+step(image);
             }
             case PartitionMailboxMessage.Clean _ -> clean();
             case PartitionMailboxMessage.LogStartCheckpointed(var written) -> {
@@ -194,7 +200,10 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                     onTruncationFailed(failure);
             case PartitionMailboxMessage.PushResumed(var stream, boolean link) ->
                     stream.resume(link);
-            case PartitionMailboxMessage.PushReadDone(var stream, var result) ->
+            case PartitionMailboxMessage.ThrottleGranted _ -> {
+// The end of the turn uses the grant.
+}
+case PartitionMailboxMessage.PushReadDone(var stream, var result) ->
                     stream.onRead(view, result);
             case PartitionMailboxMessage.PushReadFailed(var stream, var failure) ->
                     stream.onReadFailed(failure);
@@ -216,7 +225,8 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                 pushStreams.tick();
                 truncation.tick(context.clocks().monotonicMs());
             }
-            case ReplicaEvent.Received(_, ReplicaMessage.Push push) -> currentPush = push.batches();
+            case ReplicaEvent.Received(_, ReplicaMessage.Push push) -> { currentPush = push.batches(); credit.onPush(push); }
+case ReplicaEvent.Received(int follower, ReplicaMessage.Ack ack) -> pushStreams.onAck(follower, ack);
             default -> {
                 // Other events concern only the state machine.
             }
@@ -233,8 +243,9 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
     public void onTurnEnd() {
         writeAppends();
         view = replica.view();
-        releaseWrittenBatches();
-        deferredEffects.deliver(view);
+releaseWrittenBatches();
+credit.renew(replica, deferredEffects::add);
+deferredEffects.deliver(view);
         resumeLookups();
         pushStreams.pump(view, justAppended);
         justAppended = null;
@@ -271,8 +282,9 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
             step(new ReplicaEvent.Failed(reason, false));
             releasePush();
             view = replica.view();
-            releaseWrittenBatches();
-            deferredEffects.deliver(view);
+releaseWrittenBatches();
+credit.renew(replica, deferredEffects::add);
+deferredEffects.deliver(view);
             resumeLookups();
             if (currentProduce != null && !currentProduce.isCompleted()) {
                 currentProduce.complete(new ProduceOutcome.LogDirOffline(reason, false));
@@ -322,11 +334,12 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                 case ReplicaEffect.RequestFlush _ -> flusher.markNeeded();
                 case ReplicaEffect.CompleteProduce _,
                         ReplicaEffect.CompleteFetch _,
-                        ReplicaEffect.Send _,
+                        
                         ReplicaEffect.ProposeIsr _,
                         ReplicaEffect.ConfirmFsync _ ->
                         deferredEffects.add(effect);
-                case ReplicaEffect.ReleasePushed _ -> releasePush();
+                case ReplicaEffect.Send send -> deferredEffects.add(credit.withCredit(send));
+case ReplicaEffect.ReleasePushed _ -> releasePush();
                 case ReplicaEffect.StartPush stream ->
                         pushStreams.start(stream, replica.view().role().leaderEpoch());
                 case ReplicaEffect.AdvancePushWindow(int follower, long ackedEnd) ->
@@ -443,7 +456,8 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                 outcome instanceof ReplicaEvent.Appended(long end) && !pushStreams.isEmpty()
                         ? JustAppendedBatches.of(base, end, batches, context.ports().onBytesHeld())
                         : null;
-        step(outcome);
+if (outcome instanceof ReplicaEvent.Appended) { pushStreams.onAppended(batches); }
+step(outcome);
     }
 
     private void writeReplicated(PushedBatches batches) {

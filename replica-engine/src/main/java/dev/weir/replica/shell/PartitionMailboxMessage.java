@@ -75,6 +75,9 @@ sealed interface PartitionMailboxMessage {
     record PushResumed(FollowerPushStream stream, boolean linkWritable)
             implements PartitionMailboxMessage {}
 
+    /// A catch-up throttle has made a grant, which is used at the end of the turn.
+    record ThrottleGranted() implements PartitionMailboxMessage {}
+
     /// A push stream's disk read has completed.
     record PushReadDone(FollowerPushStream stream, ReadResult result)
             implements PartitionMailboxMessage {}

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+import dev.weir.metadata.watch.ImageListener;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.ImageDelta;
+import dev.weir.metadata.config.CatchUpThrottleConfig;
+import dev.weir.replica.CatchUpThrottles;
+
+/// Keeps the rates of a node's catch-up throttles equal to the configuration in the cluster metadata.
+///
+/// Not thread-safe: called only by the thread that applies metadata.
+final class CatchUpThrottleUpdater implements ImageListener {
+    private final int nodeId;
+    private final CatchUpThrottles throttles;
+
+    CatchUpThrottleUpdater(int nodeId, CatchUpThrottles throttles) {
+        this.nodeId = nodeId;
+        this.throttles = throttles;
+    }
+
+    @Override
+    public void onSnapshot(ClusterImage image) {
+        throttles.incoming().setRate(CatchUpThrottleConfig.incomingBytesPerSecond(image.configs(), nodeId));
+        throttles.outgoing().setRate(CatchUpThrottleConfig.outgoingBytesPerSecond(image.configs(), nodeId));
+    }
+
+    @Override
+    public void onDelta(ClusterImage image, ImageDelta delta) {
+        onSnapshot(image);
+    }
+}

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.shell;
+import dev.weir.replica.core.CatchUpPriority;
+import org.jspecify.annotations.Nullable;
+import dev.weir.replica.core.ReplicaMessage;
+import dev.weir.replica.CatchUpThrottle;
+
+/// Decides when a leader may push to a follower that is catching up, and how much.
+///
+/// A throttled push needs both a grant from this node's outgoing throttle and credit from the
+/// follower's incoming throttle. In addition, every byte that is appended to the log during the
+/// session lets one byte pass unthrottled. The follower's backlog therefore shrinks at the throttled
+/// rate, however fast the partition is written.
+///
+/// Not thread-safe: confined to the partition's mailbox.
+final class CatchUpPacer {
+    /// The number of appended bytes that are collected for one unthrottled push.
+    private static final int MIN_EXEMPT_BYTES = 64 << 10;
+
+    /// Reads end at a batch boundary. This margin lets one push use up a whole grant, instead of
+    /// leaving a remainder for a second, tiny push.
+    private static final int READ_MARGIN_BYTES = 16 << 10;
+
+    private final CatchUpThrottle.Share share;
+
+    /// The bytes that may be pushed unthrottled. Negative after a batch that was larger.
+    private long exemptBytes;
+
+    private long throttledBytes;
+
+    /// The follower's limit for `throttledBytes`. Zero until its first acknowledgement.
+    private long creditBytes;
+
+    /// The permission for one push.
+    ///
+    /// @param maxBytes the maximum size, which only a single batch may exceed
+    /// @param isThrottled whether the push counts toward the limits of both nodes
+    record Permit(int maxBytes, boolean isThrottled) {}
+
+    CatchUpPacer(CatchUpThrottle.Share share) {
+        this.share = share;
+    }
+
+    void onAppended(long bytes) {
+        exemptBytes += bytes;
+    }
+
+    void onAck(ReplicaMessage.Ack ack) {
+        creditBytes = ack.creditBytes();
+    }
+
+    void setPriority(CatchUpPriority priority) {
+        share.setPriority(priority);
+    }
+
+    /// Returns the permission for the next push, or `null` if it must wait for an append, an
+    /// acknowledgement or a grant.
+    @Nullable Permit tryAcquire() {
+        if (exemptBytes >= MIN_EXEMPT_BYTES) {
+            return new Permit((int) Math.min(exemptBytes, FollowerPushStream.PUSH_BYTES), false);
+        }
+        // Without credit a grant could not be used, and would be withheld from other sessions.
+        if (creditBytes <= throttledBytes) {
+            return null;
+        }
+        share.requestUpTo(1);
+        long bytes = Math.min(share.availableBytes(), creditBytes - throttledBytes);
+        int maxBytes = FollowerPushStream.PUSH_BYTES;
+        return bytes == 0 ? null : new Permit((int) Math.min(bytes, maxBytes) + READ_MARGIN_BYTES, true);
+    }
+
+    void onPushed(int bytes, boolean isThrottled) {
+        if (isThrottled) {
+            throttledBytes += bytes;
+            share.spend(bytes);
+        } else {
+            exemptBytes -= bytes;
+        }
+    }
+
+    void close() {
+        share.close();
+    }
+}
