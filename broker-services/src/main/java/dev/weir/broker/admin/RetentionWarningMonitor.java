@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.problem.NodeProblemRegistry;
@@ -51,7 +52,7 @@ public final class RetentionWarningMonitor {
     /// disk.
     public void onImage(ClusterImage image) {
         TopicDefaults.metadataId(image)
-                .ifPresent(id -> data.onImageApplied(id, image.offset(), this::checkOrphans));
+                .ifPresent(id -> data.onImageApplied(id, image.offset(), partition -> isReassigned(image, partition), this::checkOrphans));
         var unreported = TopicDefaults.unreportedBrokers(image);
         // Ignore this node, whose own report is still in flight during startup.
         boolean isPending =
@@ -153,4 +154,8 @@ public final class RetentionWarningMonitor {
             problems.raise(problem.get());
         }
     }
+
+private boolean isReassigned(ClusterImage image, TopicIdPartition id) {
+ return image.topics().partition(id).filter(state -> !state.replicas().contains(config.nodeId())).filter(state -> state.leader().isPresent() && !state.isUnderReplicated()).isPresent();
+}
 }

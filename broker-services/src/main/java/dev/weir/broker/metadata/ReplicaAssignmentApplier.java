@@ -180,9 +180,9 @@ public final class ReplicaAssignmentApplier {
             for (int partition = 0; partition < before.partitions().size(); partition++) {
                 if (hasLocalReplica(before, partition)
                         && (topic == null || !hasLocalReplica(topic, partition))) {
-                    changes.add(
-                            new ReplicaAssignmentChange.Removed(
-                                    new TopicIdPartition(before.topicId(), partition)));
+                    var id = new TopicIdPartition(before.topicId(), partition);
+var successor = image.topics().partition(id).map(state -> assignment(state, image.brokers()));
+changes.add(new ReplicaAssignmentChange.Removed(id, successor));
                 }
             }
         }

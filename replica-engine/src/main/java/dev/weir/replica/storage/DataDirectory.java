@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
+import java.util.function.Predicate;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogException;
@@ -378,10 +379,11 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /// Records that [#partitions] reflect an image. Persists the directory's [MetadataOriginMarker]
-    /// in the background if it has changed.
-    ///
-    /// @param onRecorded runs after that, when [StrayPartitionTracker#orphans] is up to date
-    void onImageApplied(UUID metadataId, long offset, Runnable onRecorded) {
+    /// in the background if it has changed, and then deletes the strays that were reassigned.
+///
+/// @param isReassigned see [StrayPartitionTracker#deleteReassigned]
+/// @param onRecorded runs after that, when [StrayPartitionTracker#orphans] is up to date
+    void onImageApplied(UUID metadataId, long offset, Predicate<TopicIdPartition> isReassigned, Runnable onRecorded) {
         appliedOffset = offset;
         if (!failed.get() && strays.isOriginOutdated()) {
             runInBackground(
@@ -395,10 +397,8 @@ public final class DataDirectory implements AutoCloseable {
                                             + " the next metadata change",
                                     e);
                         } finally {
-                            onRecorded.run();
-                        }
-                    });
-        }
+                            onRecorded.run(); } }); }
+if (!failed.get() && strays.hasDeletable()) { runInBackground(() -> strays.deleteReassigned(isReassigned)); }
     }
 
     StrayPartitionTracker strays() {

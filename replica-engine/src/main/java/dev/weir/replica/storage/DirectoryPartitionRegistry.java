@@ -68,8 +68,8 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     private final HashMap<TopicIdPartition, ReplicaAssignmentChange.Assigned> assigned =
             new HashMap<>();
 
-    /// Removals that may still be running. Guarded by `applyLock`.
-    private final HashMap<TopicIdPartition, CompletableFuture<Void>> removals = new HashMap<>();
+    /// Removals that may still be running. Modified only under `applyLock`.
+    private final ConcurrentHashMap<TopicIdPartition, CompletableFuture<Void>> removals = new ConcurrentHashMap<>();
 
     /// The partitions that failed to open because of a temporary shortage of resources, with the
     /// recovery mode for the retry.
@@ -191,10 +191,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         }
         hasAppliedImage = true;
         var opened =
-                changes.stream()
-                        .map(change -> apply(change, unverified))
-                        .flatMap(Optional::stream)
-                        .map(opening -> CompletableFuture.supplyAsync(opening, recovery))
+                changes.stream().flatMap(change -> apply(change, unverified).map(opening -> afterRemoval(change.id(), opening)).stream())
                         .map(
                                 activation ->
                                         unverified
@@ -210,7 +207,20 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         }
     }
 
-    private void markVerified() {
+    /// Opens a partition once the files of its previous replica are deleted, or that has timed out. No
+/// thread waits meanwhile, because the deletion needs the same pool.
+private CompletableFuture<Activation> afterRemoval(TopicIdPartition id, Supplier<Activation> opening) {
+ var removal = removals.get(id);
+ return removal == null ? CompletableFuture.supplyAsync(opening, recovery)
+   : removal.copy().orTimeout(CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS).handleAsync((_, _) -> opening.get(), recovery);
+}
+
+private boolean isBeingRemoved(TopicIdPartition id) {
+ var removal = removals.get(id);
+ return removal != null && !removal.isDone();
+}
+
+private void markVerified() {
         if (hasOpenFailed) {
             LOG.warn(
                     "Not all logs could be recovered after the data directory's failure; recovery"
@@ -256,28 +266,26 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
                     changePartition(last, next);
                     yield maybeReopen(next);
                 }
-                var removal = removals.remove(next.id());
-                if (removal == null && !unverified && mayOpenLazily(next)) {
+                if (next.assignment().isNewReplica(context.identity().nodeId()) && !isBeingRemoved(next.id())) { strays.discardLeftovers(next.id()); }
+strays.onAssigned(next.id());
+if (!isBeingRemoved(next.id()) && !unverified && mayOpenLazily(next)) {
                     open.put(next.id(), lazy(next));
                     yield Optional.empty();
                 }
                 yield Optional.of(
-                        () -> {
-                            if (removal != null) {
-                                removal.join();
-                            }
-                            return openPartition(
-                                    next,
-                                    unverified ? postFailureMode(next) : RecoveryMode.KEEP_ALL);
-                        });
+                        () -> openPartition(next, unverified ? postFailureMode(next) : RecoveryMode.KEEP_ALL));
             }
-            case ReplicaAssignmentChange.Removed(TopicIdPartition id) -> {
-                assigned.remove(id);
+            case ReplicaAssignmentChange.Removed(TopicIdPartition id, var successor) -> { var last = assigned.remove(id);
+if (last != null && successor.isPresent() && open.get(id) instanceof LocalPartition partition) {
+ // Pending requests then fail with the new leader as a hint.
+ partition.applyImage(successor.get(), last.config(), last.logConfig());
+}
+highWatermarks.remove(id);
                 pendingRetries.remove(id);
                 corrupt.remove(id);
                 awaitingResignation.remove(id);
                 removals.values().removeIf(CompletableFuture::isDone);
-                removals.put(id, remove(id));
+                removals.merge(id, remove(id), CompletableFuture::allOf);
                 yield Optional.empty();
             }
         };
@@ -355,8 +363,11 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     }
 
     private Partition openOrOffline(ReplicaAssignmentChange.Assigned next, RecoveryMode mode) {
-        Partition partition;
-        try {
+        if (isBeingRemoved(next.id())) {
+ pendingRetries.put(next.id(), mode);
+ return new OfflinePartition(next.id(), next.assignment(), "the previous replica of the partition on this node is still being closed");
+}
+Partition partition; try {
             partition = quarantine.open(next, mode, lastHighWatermark(next.id()));
             pendingRetries.remove(next.id());
             corrupt.remove(next.id());
@@ -511,24 +522,10 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
                 last instanceof LazyPartition lazyPartition
                         ? lazyPartition.close().thenCompose(DirectoryPartitionRegistry::close)
                         : close(last);
-        return closed.orTimeout(CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS)
-                .handleAsync(
-                        (_, timeout) -> {
-                            if (timeout == null) {
-                                delete(id);
-                            } else {
-                                // A flush is still using the files. They become a stray partition
-                                // at the next start.
-                                LOG.atError()
-                                        .addKeyValue("partition", id)
-                                        .log(
-                                                "Failed to close a removed partition; its files"
-                                                        + " were not deleted");
-                            }
-                            return null;
-                        },
-                        recovery);
-    }
+// The deletion has no timeout, because a running flush still uses the files. If an earlier
+// removal is pending, the log was never reopened, and that removal deletes it.
+return isBeingRemoved(id) ? closed : closed.thenRunAsync(() -> delete(id), recovery);
+}
 
     private static CompletableFuture<Void> close(@Nullable Partition partition) {
         return partition instanceof LocalPartition local

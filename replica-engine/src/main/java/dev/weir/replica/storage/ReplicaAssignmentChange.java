@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
+import java.util.Optional;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.replica.core.PartitionAssignment;
@@ -24,5 +25,11 @@ public sealed interface ReplicaAssignmentChange {
 
     /// The partition is no longer assigned to this node, because its topic was deleted or it was
     /// reassigned. Its files are renamed immediately and deleted in the background.
-    record Removed(TopicIdPartition id) implements ReplicaAssignmentChange {}
+    ///
+    /// @param successor the partition's state without this replica, from which pending requests learn
+    ///   the leader; empty if the topic was deleted
+    record Removed(TopicIdPartition id, Optional<PartitionAssignment> successor) implements ReplicaAssignmentChange {
+    /// Creates the change for a partition whose topic was deleted.
+    public Removed(TopicIdPartition id) { this(id, Optional.empty()); }
+}
 }

@@ -24,7 +24,8 @@ import java.util.function.Predicate;
 ///
 /// A stray is identified only from an image at least as new as this incarnation's registration, and
 /// is deleted [#DELETE_DELAY_MS] later, so that an operator can notice wrong metadata before it
-/// costs data.
+/// costs data. A stray whose partition still exists on other nodes needs no delay; see
+/// [#deleteReassigned].
 ///
 /// Deletion also requires evidence, from the directory's [MetadataOriginMarker], that the current
 /// metadata once contained the partition. Without it the stray is an [OrphanedPartition], which
@@ -112,7 +113,55 @@ final class StrayPartitionTracker {
         assignedOffset = metadataOffset;
     }
 
-    /// Returns whether [#recordOrigin] has anything to write.
+    /// Stops treating a partition as a stray. Must be called before its log is opened; waits if its
+/// files are being deleted.
+synchronized void onAssigned(TopicIdPartition id) {
+ firstSeenMs.remove(id);
+ orphans.remove(id);
+}
+
+/// Removes the files that an earlier replica left behind, before a reassignment adds a new one. The
+/// old log may have keys whose tombstones the other replicas have since removed. A possible orphan is
+/// quarantined instead of deleted. Blocks on the disk.
+///
+/// Does nothing for the first image, in which the files belong to the replica that is being added.
+synchronized void discardLeftovers(TopicIdPartition id) {
+ try {
+  if (!hasScanned || !directory.disk().isDirectory(directory.path().resolve(id.directoryName()))) { return; }
+  if (firstSeenMs.containsKey(id) && mayBeOrphan(id)) {
+   var path = directory.quarantineLog(id, clocks.wallMs().getAsLong());
+   directory.quarantine().markRefilled(id);
+   LOG.atWarn().addKeyValue("partition", id).log("Moved the files of an earlier replica to {}, because a reassignment adds a new one", path);
+  } else { directory.delete(id); }
+ } catch (LogException e) {
+  LOG.atWarn().addKeyValue("partition", id).setCause(e).log("Failed to remove the files of an earlier replica");
+ }
+}
+
+/// Returns whether there may be strays other than orphans.
+synchronized boolean hasDeletable() {
+ return firstSeenMs.size() > orphans.size();
+}
+
+/// Deletes the strays that a reassignment has moved to other nodes, except for orphans. Blocks on
+/// the disk.
+///
+/// @param isReassigned tests whether other nodes hold all replicas of a partition, according to an
+///   image at least as new as the registration
+void deleteReassigned(Predicate<TopicIdPartition> isReassigned) {
+ List<TopicIdPartition> candidates;
+ synchronized (this) { candidates = List.copyOf(firstSeenMs.keySet()); }
+ // One at a time, so that metadata can be applied in between.
+ candidates.stream().filter(isReassigned).forEach(this::deleteUnlessOrphan);
+}
+
+private synchronized void deleteUnlessOrphan(TopicIdPartition id) {
+ if (firstSeenMs.containsKey(id) && !mayBeOrphan(id) && !inOtherDirectory.test(id) && remove(id)) {
+  firstSeenMs.remove(id);
+ }
+}
+
+/// Returns whether [#recordOrigin] has anything to write.
     synchronized boolean isOriginOutdated() {
         return !recordedHash.equals(OptionalInt.of(assignedHash));
     }
@@ -162,7 +211,7 @@ final class StrayPartitionTracker {
                         .addKeyValue("partition", id)
                         .log(
                                 "Found files of a partition that is not assigned to this node; they"
-                                        + " will be deleted in 24 hours");
+                                        + " will be deleted once other nodes hold all its replicas, or in 24 hours");
             }
         }
         isClassified = true;
