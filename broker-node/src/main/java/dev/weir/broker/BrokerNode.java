@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.replica.CatchUpThrottles;
 import dev.weir.broker.ShutdownSequence.Component;
 import dev.weir.broker.admin.LocalNodeStorageAdmin;
 import dev.weir.broker.admin.RetentionWarningMonitor;
@@ -43,6 +42,7 @@ import dev.weir.broker.security.Authorizer;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.timing.PauseDetector;
+import dev.weir.replica.CatchUpThrottles;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.storage.DataDirectories;
@@ -207,7 +207,8 @@ public final class BrokerNode implements AutoCloseable {
         var links = new DeferredReplicaLinks();
         var requests = new ControllerRequestRelay();
         var throttles = CatchUpThrottles.unlimited();
-var ports = new PartitionDependencies(links, requests, throttles, this::onReplicationBytesHeld);
+        var ports =
+                new PartitionDependencies(links, requests, throttles, this::onReplicationBytesHeld);
         var data =
                 DataDirectories.open(
                         ComponentConfigs.dataDirectory(config),
@@ -237,7 +238,7 @@ var ports = new PartitionDependencies(links, requests, throttles, this::onReplic
         state.setStartupBlockerSource(metadata::startBlocker);
         warnIfOlderCopy(data, metadata);
         startThrottles(throttles, source);
-var loop = loops.workers().next();
+        var loop = loops.workers().next();
         var replication = startReplication(data, links, metadata.channels(), loop);
         links.setReader(new RepairFetcher(peerChannels(metadata.channels(), replication))::read);
         NodeGauges.register(
@@ -304,12 +305,12 @@ var loop = loops.workers().next();
     }
 
     /// The subscription ends when the metadata source is closed.
-private void startThrottles(CatchUpThrottles throttles, MetadataSource source) {
- NodeGauges.registerThrottles(metrics, throttles);
- var _ = source.subscribe(new CatchUpThrottleUpdater(config.nodeId(), throttles));
-}
+    private void startThrottles(CatchUpThrottles throttles, MetadataSource source) {
+        NodeGauges.registerThrottles(metrics, throttles);
+        var _ = source.subscribe(new CatchUpThrottleUpdater(config.nodeId(), throttles));
+    }
 
-private NodeMetadataAccess startMetadata(EventLoops loops) {
+    private NodeMetadataAccess startMetadata(EventLoops loops) {
         var metadata =
                 config.isObserver()
                         ? new ObserverMetadata(config, loops, halt)

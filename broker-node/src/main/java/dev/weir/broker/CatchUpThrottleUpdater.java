@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
-import dev.weir.metadata.watch.ImageListener;
+
+import dev.weir.metadata.config.CatchUpThrottleConfig;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
-import dev.weir.metadata.config.CatchUpThrottleConfig;
+import dev.weir.metadata.watch.ImageListener;
 import dev.weir.replica.CatchUpThrottles;
 
-/// Keeps the rates of a node's catch-up throttles equal to the configuration in the cluster metadata.
+/// Keeps the rates of a node's catch-up throttles equal to the configuration in the cluster
+/// metadata.
 ///
 /// Not thread-safe: called only by the thread that applies metadata.
 final class CatchUpThrottleUpdater implements ImageListener {
@@ -20,8 +22,12 @@ final class CatchUpThrottleUpdater implements ImageListener {
 
     @Override
     public void onSnapshot(ClusterImage image) {
-        throttles.incoming().setRate(CatchUpThrottleConfig.incomingBytesPerSecond(image.configs(), nodeId));
-        throttles.outgoing().setRate(CatchUpThrottleConfig.outgoingBytesPerSecond(image.configs(), nodeId));
+        throttles
+                .incoming()
+                .setRate(CatchUpThrottleConfig.incomingBytesPerSecond(image.configs(), nodeId));
+        throttles
+                .outgoing()
+                .setRate(CatchUpThrottleConfig.outgoingBytesPerSecond(image.configs(), nodeId));
     }
 
     @Override

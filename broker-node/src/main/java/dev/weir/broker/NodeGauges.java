@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.replica.CatchUpThrottles;
 import dev.weir.broker.group.core.GroupMemoryBudget;
 import dev.weir.broker.lifecycle.GcMonitor;
 import dev.weir.broker.limits.FetchMemoryLimiter;
@@ -12,6 +11,7 @@ import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metrics.NodeMetric;
 import dev.weir.broker.metrics.NodeMetrics;
+import dev.weir.replica.CatchUpThrottles;
 import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.DirectoryScrubber;
@@ -130,13 +130,13 @@ final class NodeGauges {
     }
 
     static void registerThrottles(NodeMetrics metrics, CatchUpThrottles throttles) {
- metrics.count(NodeMetric.CATCHUP_SENT, throttles.outgoing()::transferredBytes);
- metrics.count(NodeMetric.CATCHUP_RECEIVED, throttles.incoming()::transferredBytes);
- metrics.gauge(NodeMetric.CATCHUP_SEND_LIMIT, throttles.outgoing()::bytesPerSecond);
- metrics.gauge(NodeMetric.CATCHUP_RECEIVE_LIMIT, throttles.incoming()::bytesPerSecond);
-}
+        metrics.count(NodeMetric.CATCHUP_SENT, throttles.outgoing()::transferredBytes);
+        metrics.count(NodeMetric.CATCHUP_RECEIVED, throttles.incoming()::transferredBytes);
+        metrics.gauge(NodeMetric.CATCHUP_SEND_LIMIT, throttles.outgoing()::bytesPerSecond);
+        metrics.gauge(NodeMetric.CATCHUP_RECEIVE_LIMIT, throttles.incoming()::bytesPerSecond);
+    }
 
-static void registerLaneBudgets(NodeMetrics metrics, Collection<MemoryBudget> budgets) {
+    static void registerLaneBudgets(NodeMetrics metrics, Collection<MemoryBudget> budgets) {
         metrics.gauge(
                 NodeMetric.REPLICATION_BUDGET_USED,
                 () -> budgets.stream().mapToLong(MemoryBudget::usedBytes).sum());

@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica;
 
+import dev.weir.replica.core.CatchUpPriority;
+import dev.weir.replica.core.CatchUpRateLimiter;
+
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import dev.weir.replica.core.CatchUpRateLimiter;
-import java.util.List;
-import dev.weir.replica.core.CatchUpPriority;
-import java.util.HashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /// Limits one direction of a node's catch-up traffic, across all partitions and data directories.
-/// Adds locking and a timer to [CatchUpRateLimiter]. The timer runs only while a session is waiting.
-/// A new throttle is unlimited.
+/// Adds locking and a timer to [CatchUpRateLimiter]. The timer runs only while a session is
+/// waiting. A new throttle is unlimited.
 ///
 /// Thread-safe; never blocks.
 public final class CatchUpThrottle {
@@ -36,7 +37,12 @@ public final class CatchUpThrottle {
 
     /// Creates a throttle with the system clock and the JVM's shared timer.
     public CatchUpThrottle() {
-        this(System::nanoTime, (delayNs, task) -> CompletableFuture.delayedExecutor(delayNs, TimeUnit.NANOSECONDS, Runnable::run).execute(task));
+        this(
+                System::nanoTime,
+                (delayNs, task) ->
+                        CompletableFuture.delayedExecutor(
+                                        delayNs, TimeUnit.NANOSECONDS, Runnable::run)
+                                .execute(task));
     }
 
     /// @param clockNs a monotonic clock, in nanoseconds
@@ -114,11 +120,13 @@ public final class CatchUpThrottle {
 
         /// Requests a grant unless that would leave the session more than `grants` unspent ones.
         public void requestUpTo(int grants) {
-            update(() -> {
-                if (limiter.availableBytes(account) <= (grants - 1) * limiter.grantBytes()) {
-                    limiter.request(account);
-                }
-            });
+            update(
+                    () -> {
+                        if (limiter.availableBytes(account)
+                                <= (grants - 1) * limiter.grantBytes()) {
+                            limiter.request(account);
+                        }
+                    });
         }
 
         public void setPriority(CatchUpPriority priority) {
@@ -126,17 +134,19 @@ public final class CatchUpThrottle {
         }
 
         public void spend(long bytes) {
-            update(() -> {
-                transferredBytes += bytes;
-                limiter.spend(account, bytes, clockNs.getAsLong());
-            });
+            update(
+                    () -> {
+                        transferredBytes += bytes;
+                        limiter.spend(account, bytes, clockNs.getAsLong());
+                    });
         }
 
         public void close() {
-            update(() -> {
-                limiter.close(account);
-                listeners.remove(account);
-            });
+            update(
+                    () -> {
+                        limiter.close(account);
+                        listeners.remove(account);
+                    });
         }
     }
 }

@@ -13,7 +13,10 @@ import java.util.function.LongConsumer;
 ///   followers, and with the negated size when it is released. May be called on any thread; must
 ///   not block or run unrelated work
 public record PartitionDependencies(
-        ReplicaLinks links, ReplicaControllerChannel controller, CatchUpThrottles throttles, LongConsumer onBytesHeld) {
+        ReplicaLinks links,
+        ReplicaControllerChannel controller,
+        CatchUpThrottles throttles,
+        LongConsumer onBytesHeld) {
 
     /// Ports that discard all messages and are never writable.
     public static final PartitionDependencies NONE =

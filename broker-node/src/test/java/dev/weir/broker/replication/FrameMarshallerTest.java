@@ -74,6 +74,36 @@ class FrameMarshallerTest {
     }
 
     @Test
+    void throttleFieldsAreOptionalAndSurviveEncoding() throws IOException {
+        var ack = TestReplicaMessages.ack(99);
+        var acks = List.<ReplicaMessage>of(ack, ack.withCredit(0), ack.withCredit(7));
+        var pushes =
+                List.<ReplicaMessage>of(
+                        TestReplicaMessages.push(12, PushedBatches.NONE),
+                        new ReplicaMessage.Push(SESSION, 2, 12, PushedBatches.NONE, 14, 15, true));
+
+        // The generated classes omit zero values, as a node without the throttle omits the fields.
+        var request = ReplicateRequest.parseFrom(written(FROM_FOLLOWER, acks));
+        var response = ReplicateResponse.parseFrom(written(FROM_LEADER, pushes));
+
+        assertThat(request.getMessagesList())
+                .extracting(message -> message.getAck().getCreditBytesPlusOne())
+                .containsExactly(0L, 1L, 8L);
+        assertThat(
+                        new FrameReader(request.toByteArray(), FrameReader.Origin.FOLLOWER)
+                                .read()
+                                .messages())
+                .extracting(PartitionMessage::message)
+                .isEqualTo(acks);
+        assertThat(
+                        new FrameReader(response.toByteArray(), FrameReader.Origin.LEADER)
+                                .read()
+                                .messages())
+                .extracting(PartitionMessage::message)
+                .isEqualTo(pushes);
+    }
+
+    @Test
     void leaderMessagesMatchProtoEncoding() throws IOException {
         var batches = new TestReplicaMessages.Bytes(40_000, 1);
         var history = ByteBuffer.wrap(new byte[] {1, 2});

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin;
 
-import dev.weir.common.TopicIdPartition;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.problem.NodeProblemRegistry;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.problem.core.NodeProblem;
 import dev.weir.broker.problem.core.Severity;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.config.TopicDefaults;
@@ -52,7 +52,13 @@ public final class RetentionWarningMonitor {
     /// disk.
     public void onImage(ClusterImage image) {
         TopicDefaults.metadataId(image)
-                .ifPresent(id -> data.onImageApplied(id, image.offset(), partition -> isReassigned(image, partition), this::checkOrphans));
+                .ifPresent(
+                        id ->
+                                data.onImageApplied(
+                                        id,
+                                        image.offset(),
+                                        partition -> isReassigned(image, partition),
+                                        this::checkOrphans));
         var unreported = TopicDefaults.unreportedBrokers(image);
         // Ignore this node, whose own report is still in flight during startup.
         boolean isPending =
@@ -155,7 +161,11 @@ public final class RetentionWarningMonitor {
         }
     }
 
-private boolean isReassigned(ClusterImage image, TopicIdPartition id) {
- return image.topics().partition(id).filter(state -> !state.replicas().contains(config.nodeId())).filter(state -> state.leader().isPresent() && !state.isUnderReplicated()).isPresent();
-}
+    private boolean isReassigned(ClusterImage image, TopicIdPartition id) {
+        return image.topics()
+                .partition(id)
+                .filter(state -> !state.replicas().contains(config.nodeId()))
+                .filter(state -> state.leader().isPresent() && !state.isUnderReplicated())
+                .isPresent();
+    }
 }

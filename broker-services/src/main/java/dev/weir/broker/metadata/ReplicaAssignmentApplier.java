@@ -181,8 +181,11 @@ public final class ReplicaAssignmentApplier {
                 if (hasLocalReplica(before, partition)
                         && (topic == null || !hasLocalReplica(topic, partition))) {
                     var id = new TopicIdPartition(before.topicId(), partition);
-var successor = image.topics().partition(id).map(state -> assignment(state, image.brokers()));
-changes.add(new ReplicaAssignmentChange.Removed(id, successor));
+                    var successor =
+                            image.topics()
+                                    .partition(id)
+                                    .map(state -> assignment(state, image.brokers()));
+                    changes.add(new ReplicaAssignmentChange.Removed(id, successor));
                 }
             }
         }

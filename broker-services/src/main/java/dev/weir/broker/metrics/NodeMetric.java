@@ -141,11 +141,26 @@ public enum NodeMetric {
             "weir_replication_received_bytes_total",
             "counter",
             "Total size of the record batches that this node received from leaders."),
-    CATCHUP_SENT("weir_replication_catchup_sent_bytes_total", "counter", "The part of `weir_replication_sent_bytes_total` that counted toward the catch-up throttle."),
-CATCHUP_RECEIVED("weir_replication_catchup_received_bytes_total", "counter", "The part of `weir_replication_received_bytes_total` that counted toward the catch-up throttle."),
-CATCHUP_SEND_LIMIT("weir_replication_catchup_send_limit_bytes_per_second", "gauge", "The limit of the catch-up traffic that this node sends; 2^63-1 if it is unlimited."),
-CATCHUP_RECEIVE_LIMIT("weir_replication_catchup_receive_limit_bytes_per_second", "gauge", "The limit of the catch-up traffic that this node receives; 2^63-1 if it is unlimited."),
-REPLICATION_LINKS(
+    CATCHUP_SENT(
+            "weir_replication_catchup_sent_bytes_total",
+            "counter",
+            "The part of `weir_replication_sent_bytes_total` that counted toward the catch-up"
+                + " throttle."),
+    CATCHUP_RECEIVED(
+            "weir_replication_catchup_received_bytes_total",
+            "counter",
+            "The part of `weir_replication_received_bytes_total` that counted toward the catch-up"
+                + " throttle."),
+    CATCHUP_SEND_LIMIT(
+            "weir_replication_catchup_send_limit_bytes_per_second",
+            "gauge",
+            "The limit of the catch-up traffic that this node sends; 2^63-1 if it is unlimited."),
+    CATCHUP_RECEIVE_LIMIT(
+            "weir_replication_catchup_receive_limit_bytes_per_second",
+            "gauge",
+            "The limit of the catch-up traffic that this node receives; 2^63-1 if it is"
+                + " unlimited."),
+    REPLICATION_LINKS(
             "weir_replication_open_links",
             "gauge",
             "Open replication streams between this node and others. Each pair of nodes has up to"
@@ -230,7 +245,7 @@ REPLICATION_LINKS(
             "weir_metadata_feature_level",
             "gauge",
             "Feature level of the cluster according to this node's metadata. `weir cluster upgrade"
-                + " --finalize` raises it."),
+                    + " --finalize` raises it."),
     METADATA_APPLIED(
             "weir_metadata_followed_offset",
             "gauge",
@@ -290,7 +305,7 @@ REPLICATION_LINKS(
             "weir_cluster_reassignment_blocked_partitions",
             "gauge",
             "Partitions in the cluster whose reassignment cannot finish until a node returns or an"
-                + " operator acts."),
+                    + " operator acts."),
     CLUSTER_FENCED(
             "weir_cluster_fenced_nodes",
             "gauge",

@@ -205,15 +205,18 @@ final class FrameReader {
                             numbers[Ack.APPENDED_END_FIELD_NUMBER],
                             numbers[Ack.DURABLE_END_FIELD_NUMBER],
                             numbers[Ack.HIGH_WATERMARK_FIELD_NUMBER],
-                            numbers[Ack.READERS_WAITING_FIELD_NUMBER] != 0, credit(numbers[Ack.CREDIT_BYTES_PLUS_ONE_FIELD_NUMBER]));
+                            numbers[Ack.READERS_WAITING_FIELD_NUMBER] != 0,
+                            credit(numbers[Ack.CREDIT_BYTES_PLUS_ONE_FIELD_NUMBER]));
             default -> throw noBody();
         };
     }
 
     /// Nodes of a version without the catch-up throttle omit the field, which means no limit.
-private static long credit(long plusOne) { return plusOne <= 0 ? ReplicaMessage.Ack.UNLIMITED_CREDIT : plusOne - 1; }
+    private static long credit(long plusOne) {
+        return plusOne <= 0 ? ReplicaMessage.Ack.UNLIMITED_CREDIT : plusOne - 1;
+    }
 
-private ReplicaMessage toFollower() throws IOException {
+    private ReplicaMessage toFollower() throws IOException {
         var id = new ReplicationSessionId(new UUID(incarnationHigh, incarnationLow), session);
         return switch (body) {
             case ToFollower.DIVERGED_FIELD_NUMBER ->
@@ -238,7 +241,8 @@ private ReplicaMessage toFollower() throws IOException {
                                     ? new ReceivedBatches(part(0))
                                     : PushedBatches.NONE,
                             numbers[Push.HIGH_WATERMARK_FIELD_NUMBER],
-                            numbers[Push.LOG_START_FIELD_NUMBER], numbers[Push.THROTTLED_FIELD_NUMBER] != 0);
+                            numbers[Push.LOG_START_FIELD_NUMBER],
+                            numbers[Push.THROTTLED_FIELD_NUMBER] != 0);
             case ToFollower.REJECTED_FIELD_NUMBER -> new ReplicaMessage.Rejected(id, leaderEpoch);
             default -> throw noBody();
         };

@@ -168,7 +168,8 @@ final class FrameWriter {
                             + int64(Ack.HIGH_WATERMARK_FIELD_NUMBER, ack.highWatermark())
                             + int32(
                                     Ack.READERS_WAITING_FIELD_NUMBER,
-                                    ack.hasWaitingReaders() ? 1 : 0) + int64(Ack.CREDIT_BYTES_PLUS_ONE_FIELD_NUMBER, creditPlusOne(ack));
+                                    ack.hasWaitingReaders() ? 1 : 0)
+                            + int64(Ack.CREDIT_BYTES_PLUS_ONE_FIELD_NUMBER, creditPlusOne(ack));
             case ReplicaMessage.Diverged diverged ->
                     int32(Diverged.EPOCH_PLUS_ONE_FIELD_NUMBER, diverged.epoch() + 1)
                             + int64(Diverged.END_OFFSET_FIELD_NUMBER, diverged.endOffset());
@@ -184,7 +185,8 @@ final class FrameWriter {
                     int64(Push.BASE_OFFSET_FIELD_NUMBER, push.baseOffset())
                             + int64(Push.HIGH_WATERMARK_FIELD_NUMBER, push.highWatermark())
                             + int64(Push.LOG_START_FIELD_NUMBER, push.logStart())
-                            + int32(Push.THROTTLED_FIELD_NUMBER, push.isThrottled() ? 1 : 0) + nested(Push.BATCHES_FIELD_NUMBER, push.batches().sizeBytes());
+                            + int32(Push.THROTTLED_FIELD_NUMBER, push.isThrottled() ? 1 : 0)
+                            + nested(Push.BATCHES_FIELD_NUMBER, push.batches().sizeBytes());
             case ReplicaMessage.Rejected _ -> 0;
         };
     }
@@ -205,7 +207,7 @@ final class FrameWriter {
                 out.writeInt64(Ack.DURABLE_END_FIELD_NUMBER, ack.durableEnd());
                 out.writeInt64(Ack.HIGH_WATERMARK_FIELD_NUMBER, ack.highWatermark());
                 out.writeBool(Ack.READERS_WAITING_FIELD_NUMBER, ack.hasWaitingReaders());
-out.writeInt64(Ack.CREDIT_BYTES_PLUS_ONE_FIELD_NUMBER, creditPlusOne(ack));
+                out.writeInt64(Ack.CREDIT_BYTES_PLUS_ONE_FIELD_NUMBER, creditPlusOne(ack));
             }
             case ReplicaMessage.Diverged diverged -> {
                 out.writeInt32(Diverged.EPOCH_PLUS_ONE_FIELD_NUMBER, diverged.epoch() + 1);
@@ -221,7 +223,7 @@ out.writeInt64(Ack.CREDIT_BYTES_PLUS_ONE_FIELD_NUMBER, creditPlusOne(ack));
                 out.writeInt64(Push.HIGH_WATERMARK_FIELD_NUMBER, push.highWatermark());
                 out.writeInt64(Push.LOG_START_FIELD_NUMBER, push.logStart());
                 out.writeBool(Push.THROTTLED_FIELD_NUMBER, push.isThrottled());
-bytes(out, target, Push.BATCHES_FIELD_NUMBER, push.batches().buffer());
+                bytes(out, target, Push.BATCHES_FIELD_NUMBER, push.batches().buffer());
             }
             case ReplicaMessage.Rejected _ -> {
                 // It has no fields of its own.
@@ -230,10 +232,10 @@ bytes(out, target, Push.BATCHES_FIELD_NUMBER, push.batches().buffer());
     }
 
     private static long creditPlusOne(ReplicaMessage.Ack ack) {
- return ack.creditBytes() == ReplicaMessage.Ack.UNLIMITED_CREDIT ? 0 : ack.creditBytes() + 1;
-}
+        return ack.creditBytes() == ReplicaMessage.Ack.UNLIMITED_CREDIT ? 0 : ack.creditBytes() + 1;
+    }
 
-private static void bytes(
+    private static void bytes(
             CodedOutputStream out, OutputStream target, int field, ByteBuffer bytes)
             throws IOException {
         out.writeTag(field, 2);

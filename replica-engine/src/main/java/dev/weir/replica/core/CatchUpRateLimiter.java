@@ -1,17 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
-import java.util.OptionalLong;
+
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.TreeSet;
 import java.util.List;
+import java.util.OptionalLong;
+import java.util.TreeSet;
 
 /// A token bucket that divides a byte rate among replication sessions.
 ///
-/// Sessions queue for grants. A grant is worth [#GRANT_NS] of the rate, so that data flows in small,
-/// evenly spaced pieces. Sessions of a higher [CatchUpPriority] are served first, and those of equal
-/// priority get equal numbers of bytes (start-time fair queueing). Batches cannot be split, so a
-/// session may spend more than it was granted; the excess delays the next grant to any session.
+/// Sessions queue for grants. A grant is worth [#GRANT_NS] of the rate, so that data flows in
+/// small, evenly spaced pieces. Sessions of a higher [CatchUpPriority] are served first, and those
+/// of equal priority get equal numbers of bytes (start-time fair queueing). Batches cannot be
+/// split, so a session may spend more than it was granted; the excess delays the next grant to any
+/// session.
 ///
 /// Not thread-safe. All times are monotonic nanoseconds.
 public final class CatchUpRateLimiter {
@@ -28,9 +30,11 @@ public final class CatchUpRateLimiter {
 
     private static final double NS_PER_SECOND = 1e9;
 
-    private final TreeSet<Account> waiting = new TreeSet<>(
-        Comparator.<Account, CatchUpPriority>comparing(account -> account.priority)
-            .thenComparingLong(account -> account.servedBytes).thenComparingLong(account -> account.id));
+    private final TreeSet<Account> waiting =
+            new TreeSet<>(
+                    Comparator.<Account, CatchUpPriority>comparing(account -> account.priority)
+                            .thenComparingLong(account -> account.servedBytes)
+                            .thenComparingLong(account -> account.id));
 
     private long bytesPerSecond = UNLIMITED;
 
@@ -39,8 +43,8 @@ public final class CatchUpRateLimiter {
 
     private long refilledNs;
 
-    /// The highest `servedBytes` at which a grant began. Sessions that join the queue start here, so
-    /// that time spent idle earns no advantage.
+    /// The highest `servedBytes` at which a grant began. Sessions that join the queue start here,
+    /// so that time spent idle earns no advantage.
     private long virtualBytes;
 
     private long lastAccountId;
@@ -71,7 +75,8 @@ public final class CatchUpRateLimiter {
     /// would take too long to pay off.
     public void setRate(long newBytesPerSecond, long nowNs) {
         if (newBytesPerSecond < 1) {
-            throw new IllegalArgumentException("the rate must be at least 1 byte per second, but is " + newBytesPerSecond);
+            throw new IllegalArgumentException(
+                    "the rate must be at least 1 byte per second, but is " + newBytesPerSecond);
         }
         if (newBytesPerSecond != bytesPerSecond) {
             bytesPerSecond = newBytesPerSecond;
@@ -141,8 +146,10 @@ public final class CatchUpRateLimiter {
     /// Returns the time from the last [#grant] until the next grant is due, or empty if no session
     /// is waiting.
     public OptionalLong delayNs() {
-        return waiting.isEmpty() ? OptionalLong.empty()
-            : OptionalLong.of((long) Math.ceil(Math.max(0, -tokens) * NS_PER_SECOND / bytesPerSecond));
+        return waiting.isEmpty()
+                ? OptionalLong.empty()
+                : OptionalLong.of(
+                        (long) Math.ceil(Math.max(0, -tokens) * NS_PER_SECOND / bytesPerSecond));
     }
 
     private void refill(long nowNs) {

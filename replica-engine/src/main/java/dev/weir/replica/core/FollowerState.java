@@ -105,10 +105,10 @@ final class FollowerState implements EpochState {
     }
 
     boolean isCurrent(ReplicationSessionId id) {
- return id.equals(session);
-}
+        return id.equals(session);
+    }
 
-private ReplicationLane laneByIsr() {
+    private ReplicationLane laneByIsr() {
         return isInIsr() ? ReplicationLane.IN_SYNC : ReplicationLane.CATCHING_UP;
     }
 

@@ -79,12 +79,15 @@ public record PartitionAssignment(
         return replicas.stream().map(AssignedReplica::nodeId).toList();
     }
 
-    /// Returns whether a reassignment is adding the node's replica, and it has no part in elections yet.
-public boolean isNewReplica(int nodeId) {
- return replicaIds().indexOf(nodeId) >= replicationFactor && !isr.contains(nodeId) && !elr.contains(nodeId);
-}
+    /// Returns whether a reassignment is adding the node's replica, and it has no part in elections
+    /// yet.
+    public boolean isNewReplica(int nodeId) {
+        return replicaIds().indexOf(nodeId) >= replicationFactor
+                && !isr.contains(nodeId)
+                && !elr.contains(nodeId);
+    }
 
-/// Returns the replica on a node, or empty if the node has none.
+    /// Returns the replica on a node, or empty if the node has none.
     public Optional<AssignedReplica> replica(int nodeId) {
         return replicas.stream().filter(replica -> replica.nodeId() == nodeId).findFirst();
     }

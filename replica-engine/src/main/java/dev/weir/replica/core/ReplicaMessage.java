@@ -84,19 +84,41 @@ public sealed interface ReplicaMessage {
             long appendedEnd,
             long durableEnd,
             long highWatermark,
-            boolean hasWaitingReaders, long creditBytes) implements ToLeader {
- /// The credit of a follower that does not limit its incoming traffic.
- public static final long UNLIMITED_CREDIT = Long.MAX_VALUE;
+            boolean hasWaitingReaders,
+            long creditBytes)
+            implements ToLeader {
+        /// The credit of a follower that does not limit its incoming traffic.
+        public static final long UNLIMITED_CREDIT = Long.MAX_VALUE;
 
- /// Creates an acknowledgement with unlimited credit.
- public Ack(ReplicationSessionId session, int leaderEpoch, long appendedEnd, long durableEnd, long highWatermark, boolean hasWaitingReaders) {
-  this(session, leaderEpoch, appendedEnd, durableEnd, highWatermark, hasWaitingReaders, UNLIMITED_CREDIT);
- }
+        /// Creates an acknowledgement with unlimited credit.
+        public Ack(
+                ReplicationSessionId session,
+                int leaderEpoch,
+                long appendedEnd,
+                long durableEnd,
+                long highWatermark,
+                boolean hasWaitingReaders) {
+            this(
+                    session,
+                    leaderEpoch,
+                    appendedEnd,
+                    durableEnd,
+                    highWatermark,
+                    hasWaitingReaders,
+                    UNLIMITED_CREDIT);
+        }
 
- public Ack withCredit(long bytes) {
-  return new Ack(session, leaderEpoch, appendedEnd, durableEnd, highWatermark, hasWaitingReaders, bytes);
- }
-}
+        public Ack withCredit(long bytes) {
+            return new Ack(
+                    session,
+                    leaderEpoch,
+                    appendedEnd,
+                    durableEnd,
+                    highWatermark,
+                    hasWaitingReaders,
+                    bytes);
+        }
+    }
 
     /// Instructs the follower to truncate its log to the smaller of `endOffset` and its own end
     /// offset of `epoch`, and then open a new session. Valid only as the first response in a
@@ -129,18 +151,26 @@ public sealed interface ReplicaMessage {
     /// @param highWatermark the leader's high watermark; never decreases
     /// @param logStart the leader's log start offset; never decreases
     /// @param isThrottled whether the batches count toward the follower's [credit][Ack#creditBytes]
- record Push(
+    record Push(
             ReplicationSessionId session,
             int leaderEpoch,
             long baseOffset,
             PushedBatches batches,
             long highWatermark,
-            long logStart, boolean isThrottled) implements ToFollower {
- /// Creates a push that is not throttled.
- public Push(ReplicationSessionId session, int leaderEpoch, long baseOffset, PushedBatches batches, long highWatermark, long logStart) {
-  this(session, leaderEpoch, baseOffset, batches, highWatermark, logStart, false);
- }
-}
+            long logStart,
+            boolean isThrottled)
+            implements ToFollower {
+        /// Creates a push that is not throttled.
+        public Push(
+                ReplicationSessionId session,
+                int leaderEpoch,
+                long baseOffset,
+                PushedBatches batches,
+                long highWatermark,
+                long logStart) {
+            this(session, leaderEpoch, baseOffset, batches, highWatermark, logStart, false);
+        }
+    }
 
     /// Rejects or ends a session, for example because the sender is not the leader, has a different
     /// epoch or does not know the follower's incarnation. The follower opens a new session after a

@@ -29,8 +29,8 @@ public final class ReplicaStateMachine {
     /// The flush interval for topics with durability `replicated`.
     private static final long FLUSH_MS = 250;
 
-/// Bounds the session requests that are kept from nodes that are not known as replicas.
-private static final int MAX_EARLY_OPENS = 16;
+    /// Bounds the session requests that are kept from nodes that are not known as replicas.
+    private static final int MAX_EARLY_OPENS = 16;
 
     private final ReplicaContext context;
     private final LogEndOffsets ends;
@@ -151,11 +151,11 @@ private static final int MAX_EARLY_OPENS = 16;
     }
 
     /// Returns whether this replica is a follower whose current replication session is `session`.
-public boolean isFollowingIn(ReplicationSessionId session) {
- return epochState instanceof FollowerState follower && follower.isCurrent(session);
-}
+    public boolean isFollowingIn(ReplicationSessionId session) {
+        return epochState instanceof FollowerState follower && follower.isCurrent(session);
+    }
 
-private boolean followsInSync() {
+    private boolean followsInSync() {
         return epochState instanceof FollowerState follower && follower.isInSync();
     }
 
@@ -268,18 +268,22 @@ private boolean followsInSync() {
                 && message instanceof ReplicaMessage.OpenSession open
                 && isEarly(fromNode, open)) {
             // The follower received the new metadata first. Respond once it has arrived here too.
-            if (earlyOpens.size() < MAX_EARLY_OPENS || committed.replica(fromNode).isPresent()) { earlyOpens.put(fromNode, open); }
+            if (earlyOpens.size() < MAX_EARLY_OPENS || committed.replica(fromNode).isPresent()) {
+                earlyOpens.put(fromNode, open);
+            }
             return;
         }
         epochState.onEvent(event);
     }
 
     /// A reassignment adds a replica without raising the leader epoch.
-private boolean isEarly(int fromNode, ReplicaMessage.OpenSession open) {
- return open.leaderEpoch() > role.leaderEpoch() || (open.leaderEpoch() == role.leaderEpoch() && committed.replica(fromNode).isEmpty());
-}
+    private boolean isEarly(int fromNode, ReplicaMessage.OpenSession open) {
+        return open.leaderEpoch() > role.leaderEpoch()
+                || (open.leaderEpoch() == role.leaderEpoch()
+                        && committed.replica(fromNode).isEmpty());
+    }
 
-private void processEarlyOpens() {
+    private void processEarlyOpens() {
         for (var fromNode : List.copyOf(earlyOpens.keySet())) {
             var open = earlyOpens.get(fromNode);
             if (open != null && !isEarly(fromNode, open)) {

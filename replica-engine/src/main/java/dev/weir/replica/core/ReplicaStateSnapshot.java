@@ -83,10 +83,13 @@ public record ReplicaStateSnapshot(
     ///
     /// @param knownEpoch the highest leader epoch that the client has seen
     public FetchDecision checkOffsetQuery(OptionalInt knownEpoch) {
-        if (closed) { 
-// A replica that was reassigned knows where the client should go.
-var isReassigned = !replicas.isEmpty() && !replicas.contains(nodeId);
-return isReassigned ? new FetchDecision.Rejected(leaderHint()) : new FetchDecision.Closed(); }
+        if (closed) {
+            // A replica that was reassigned knows where the client should go.
+            var isReassigned = !replicas.isEmpty() && !replicas.contains(nodeId);
+            return isReassigned
+                    ? new FetchDecision.Rejected(leaderHint())
+                    : new FetchDecision.Closed();
+        }
         return switch (role) {
             case ReplicaRole.Offline offline when !offline.readable() ->
                     new FetchDecision.Offline(offline.reason());

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
-import java.util.function.Consumer;
-import dev.weir.replica.core.CatchUpRateLimiter;
-import dev.weir.replica.core.ReplicaStateMachine;
-import org.jspecify.annotations.Nullable;
-import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.core.CatchUpPriority;
-import dev.weir.replica.core.ReplicationLane;
-import dev.weir.replica.core.ReplicaEffect;
+
 import dev.weir.replica.CatchUpThrottle;
+import dev.weir.replica.core.CatchUpPriority;
+import dev.weir.replica.core.CatchUpRateLimiter;
+import dev.weir.replica.core.ReplicaEffect;
+import dev.weir.replica.core.ReplicaMessage;
+import dev.weir.replica.core.ReplicaStateMachine;
+import dev.weir.replica.core.ReplicationLane;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.function.Consumer;
 
 /// Applies the node's incoming throttle to a follower that is catching up. It obtains grants from
 /// the throttle and passes them to the leader as credit, in the follower's acknowledgements.
@@ -18,8 +21,8 @@ import dev.weir.replica.CatchUpThrottle;
 ///
 /// Not thread-safe: confined to the partition's mailbox.
 final class CatchUpCreditIssuer {
-    /// The most unspent grants that a session holds. They cover a round trip of 40 ms at rates up to
-    /// 50 MB/s.
+    /// The most unspent grants that a session holds. They cover a round trip of 40 ms at rates up
+    /// to 50 MB/s.
     private static final int MAX_GRANTS = 8;
 
     private final CatchUpThrottle throttle;
@@ -41,7 +44,9 @@ final class CatchUpCreditIssuer {
 
         long creditBytes() {
             long availableBytes = share.availableBytes();
-            return availableBytes == CatchUpRateLimiter.UNLIMITED ? ReplicaMessage.Ack.UNLIMITED_CREDIT : receivedBytes + availableBytes;
+            return availableBytes == CatchUpRateLimiter.UNLIMITED
+                    ? ReplicaMessage.Ack.UNLIMITED_CREDIT
+                    : receivedBytes + availableBytes;
         }
 
         ReplicaEffect.Send send(ReplicaMessage.Ack ack) {
@@ -63,10 +68,11 @@ final class CatchUpCreditIssuer {
         }
     }
 
-    /// Adds the current credit to an acknowledgement on the catch-up lane. Returns any other message
-    /// unchanged.
+    /// Adds the current credit to an acknowledgement on the catch-up lane. Returns any other
+    /// message unchanged.
     ReplicaEffect.Send withCredit(ReplicaEffect.Send send) {
-        if (send.lane() != ReplicationLane.CATCHING_UP || !(send.message() instanceof ReplicaMessage.Ack ack)) {
+        if (send.lane() != ReplicationLane.CATCHING_UP
+                || !(send.message() instanceof ReplicaMessage.Ack ack)) {
             return send;
         }
         var current = session;
@@ -79,13 +85,16 @@ final class CatchUpCreditIssuer {
     }
 
     void onPush(ReplicaMessage.Push push) {
-        if (push.isThrottled() && session != null && session.lastAck.session().equals(push.session())) {
+        if (push.isThrottled()
+                && session != null
+                && session.lastAck.session().equals(push.session())) {
             session.receivedBytes += push.batches().sizeBytes();
             session.share.spend(push.batches().sizeBytes());
         }
     }
 
-    /// Requests more credit, or releases it if the session has ended. Call it at the end of each turn.
+    /// Requests more credit, or releases it if the session has ended. Call it at the end of each
+    /// turn.
     ///
     /// @param output receives a copy of the last acknowledgement if the credit has changed since
     void renew(ReplicaStateMachine replica, Consumer<ReplicaEffect> output) {

@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
-import dev.weir.replica.core.CatchUpPriority;
-import org.jspecify.annotations.Nullable;
-import dev.weir.replica.core.ReplicaMessage;
+
 import dev.weir.replica.CatchUpThrottle;
+import dev.weir.replica.core.CatchUpPriority;
+import dev.weir.replica.core.ReplicaMessage;
+
+import org.jspecify.annotations.Nullable;
 
 /// Decides when a leader may push to a follower that is catching up, and how much.
 ///
 /// A throttled push needs both a grant from this node's outgoing throttle and credit from the
 /// follower's incoming throttle. In addition, every byte that is appended to the log during the
-/// session lets one byte pass unthrottled. The follower's backlog therefore shrinks at the throttled
-/// rate, however fast the partition is written.
+/// session lets one byte pass unthrottled. The follower's backlog therefore shrinks at the
+/// throttled rate, however fast the partition is written.
 ///
 /// Not thread-safe: confined to the partition's mailbox.
 final class CatchUpPacer {
@@ -66,7 +68,9 @@ final class CatchUpPacer {
         share.requestUpTo(1);
         long bytes = Math.min(share.availableBytes(), creditBytes - throttledBytes);
         int maxBytes = FollowerPushStream.PUSH_BYTES;
-        return bytes == 0 ? null : new Permit((int) Math.min(bytes, maxBytes) + READ_MARGIN_BYTES, true);
+        return bytes == 0
+                ? null
+                : new Permit((int) Math.min(bytes, maxBytes) + READ_MARGIN_BYTES, true);
     }
 
     void onPushed(int bytes, boolean isThrottled) {

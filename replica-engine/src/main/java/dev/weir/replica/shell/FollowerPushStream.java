@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
-import dev.weir.replica.core.CatchUpPriority;
-import java.util.List;
 import dev.weir.log.LogException;
 import dev.weir.log.LogSlice;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.ReadResult;
+import dev.weir.replica.core.CatchUpPriority;
 import dev.weir.replica.core.PushedBatches;
 import dev.weir.replica.core.ReplicaEffect;
 import dev.weir.replica.core.ReplicaMessage;
@@ -18,6 +17,7 @@ import org.slf4j.LoggerFactory;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 
@@ -27,8 +27,8 @@ import java.util.function.Consumer;
 ///
 /// A follower that is caught up is sent the batches just appended, from their original buffers.
 /// Memory-mapped data is read inline and sent without a copy. Other data is read by a reader
-/// thread, one read at a time. On the catch-up lane, a [CatchUpPacer] limits the rate, and all reads
-/// use a reader thread, because old data may have left the page cache even if it is mapped.
+/// thread, one read at a time. On the catch-up lane, a [CatchUpPacer] limits the rate, and all
+/// reads use a reader thread, because old data may have left the page cache even if it is mapped.
 ///
 /// Not thread-safe: confined to the partition's mailbox. At most [#WINDOW_BYTES] are
 /// unacknowledged, except that the first batch is always sent.
@@ -55,17 +55,17 @@ final class FollowerPushStream {
     private final Consumer<PartitionMailboxMessage> mailbox;
 
     private final ArrayDeque<UnackedPush> unacked = new ArrayDeque<>();
-    
-/// `null` on the in-sync lane, and once the stream has stopped.
-private @Nullable CatchUpPacer pacer;
 
-/// Whether the batches that are being read count toward the catch-up throttle.
-private boolean isReadThrottled;
+    /// `null` on the in-sync lane, and once the stream has stopped.
+    private @Nullable CatchUpPacer pacer;
 
-/// The size of the next batches if they did not fit into the window, otherwise 0.
-private int blockedBytes;
+    /// Whether the batches that are being read count toward the catch-up throttle.
+    private boolean isReadThrottled;
 
-private long unackedBytes;
+    /// The size of the next batches if they did not fit into the window, otherwise 0.
+    private int blockedBytes;
+
+    private long unackedBytes;
     private long nextOffset;
     private boolean pushDue = true;
     private boolean hasPushed;
@@ -98,18 +98,20 @@ private long unackedBytes;
 
     /// @param leaderEpoch the current leader epoch
     /// @param pacer `null` on the in-sync lane; closed when the stream stops
-/// @param mailbox submits tasks to the partition's mailbox
+    /// @param mailbox submits tasks to the partition's mailbox
     FollowerPushStream(
             PartitionLog log,
             PartitionContext context,
             ReplicaEffect.StartPush target,
-            int leaderEpoch, @Nullable CatchUpPacer pacer, Consumer<PartitionMailboxMessage> mailbox) {
+            int leaderEpoch,
+            @Nullable CatchUpPacer pacer,
+            Consumer<PartitionMailboxMessage> mailbox) {
         this.log = log;
         this.context = context;
         this.target = target;
         this.leaderEpoch = leaderEpoch;
         this.pacer = pacer;
-this.mailbox = mailbox;
+        this.mailbox = mailbox;
         this.nextOffset = target.fromOffset();
     }
 
@@ -155,13 +157,31 @@ this.mailbox = mailbox;
     }
 
     /// Stops the stream permanently.
-    void stop() { stopped = true; if (pacer != null) { pacer.close(); pacer = null; } }
+    void stop() {
+        stopped = true;
+        if (pacer != null) {
+            pacer.close();
+            pacer = null;
+        }
+    }
 
-void setPriority(CatchUpPriority priority) { if (pacer != null) { pacer.setPriority(priority); } }
+    void setPriority(CatchUpPriority priority) {
+        if (pacer != null) {
+            pacer.setPriority(priority);
+        }
+    }
 
-void onAppended(List<ByteBuffer> batches) { if (pacer != null) { pacer.onAppended(batches.stream().mapToLong(ByteBuffer::remaining).sum()); } }
+    void onAppended(List<ByteBuffer> batches) {
+        if (pacer != null) {
+            pacer.onAppended(batches.stream().mapToLong(ByteBuffer::remaining).sum());
+        }
+    }
 
-void onAck(ReplicaMessage.Ack ack) { if (pacer != null && ack.session().equals(target.session())) { pacer.onAck(ack); } }
+    void onAck(ReplicaMessage.Ack ack) {
+        if (pacer != null && ack.session().equals(target.session())) {
+            pacer.onAck(ack);
+        }
+    }
 
     /// Sends as many pushes as the limits allow.
     ///
@@ -172,7 +192,8 @@ void onAck(ReplicaMessage.Ack ack) { if (pacer != null && ack.session().equals(t
         for (var pushes = 0; !stopped && !waitsForLink && !waitsForTurn; pushes++) {
             var hasWindow =
                     WINDOW_BYTES - unackedBytes >= PUSH_BYTES
-                            && fits(blockedBytes) && unacked.size() < MAX_UNACKED_PUSHES;
+                            && fits(blockedBytes)
+                            && unacked.size() < MAX_UNACKED_PUSHES;
             var hasMore =
                     !waitsForRead && !readRejected && hasWindow && nextOffset < log.logEndOffset();
             if (!hasMore && !pushDue) {
@@ -206,7 +227,8 @@ void onAck(ReplicaMessage.Ack ack) { if (pacer != null && ack.session().equals(t
     private boolean pushNext(
             ReplicaStateSnapshot view, @Nullable JustAppendedBatches justAppended) {
         if (justAppended == null || justAppended.baseOffset() != nextOffset) {
-            return pacer == null ? read(view) : readPaced(pacer); }
+            return pacer == null ? read(view) : readPaced(pacer);
+        }
         if (!fits(justAppended.sizeBytes())) {
             return false;
         }
@@ -219,7 +241,8 @@ void onAck(ReplicaMessage.Ack ack) { if (pacer != null && ack.session().equals(t
             return switch (log.read(nextOffset, PUSH_BYTES, log.logEndOffset(), false)) {
                 case ReadResult.Batches(var slice) -> push(view, slice);
                 case ReadResult.WouldBlock _ -> {
-                    readCold(PUSH_BYTES); yield false;
+                    readCold(PUSH_BYTES);
+                    yield false;
                 }
                 case ReadResult.OutOfRange _ -> {
                     fail();
@@ -233,13 +256,16 @@ void onAck(ReplicaMessage.Ack ack) { if (pacer != null && ack.session().equals(t
     }
 
     /// Starts a read if the throttle permits one. Returns `false`, because nothing is sent yet.
-private boolean readPaced(CatchUpPacer limit) {
- var permit = limit.tryAcquire();
- if (permit != null) { isReadThrottled = permit.isThrottled(); readCold(permit.maxBytes()); }
- return false;
-}
+    private boolean readPaced(CatchUpPacer limit) {
+        var permit = limit.tryAcquire();
+        if (permit != null) {
+            isReadThrottled = permit.isThrottled();
+            readCold(permit.maxBytes());
+        }
+        return false;
+    }
 
-private void readCold(int maxBytes) {
+    private void readCold(int maxBytes) {
         var from = nextOffset;
         try {
             context.threads()
@@ -279,7 +305,9 @@ private void readCold(int maxBytes) {
     }
 
     private boolean push(ReplicaStateSnapshot view, LogSlice slice) {
-        if (slice.sizeBytes() == 0 || !fits(slice.sizeBytes())) { blockedBytes = slice.sizeBytes(); slice.release();
+        if (slice.sizeBytes() == 0 || !fits(slice.sizeBytes())) {
+            blockedBytes = slice.sizeBytes();
+            slice.release();
             return false;
         }
         if (slice.baseOffset() < nextOffset) {
@@ -289,7 +317,7 @@ private void readCold(int maxBytes) {
             return false;
         }
         blockedBytes = 0;
-push(view, new SliceBatches(slice), slice.nextOffset(), isReadThrottled);
+        push(view, new SliceBatches(slice), slice.nextOffset(), isReadThrottled);
         return true;
     }
 
@@ -297,7 +325,8 @@ push(view, new SliceBatches(slice), slice.nextOffset(), isReadThrottled);
         return unackedBytes == 0 || unackedBytes + bytes <= WINDOW_BYTES;
     }
 
-    private void push(ReplicaStateSnapshot view, PushedBatches batches, long endOffset, boolean isThrottled) {
+    private void push(
+            ReplicaStateSnapshot view, PushedBatches batches, long endOffset, boolean isThrottled) {
         if (!hasPushed && batches.sizeBytes() > PUSH_BYTES) {
             // The first push confirms the session, and the follower waits only briefly for it.
             push(view, PushedBatches.NONE, nextOffset, false);
@@ -306,7 +335,9 @@ push(view, new SliceBatches(slice), slice.nextOffset(), isReadThrottled);
         if (batches.sizeBytes() > 0) {
             unacked.add(new UnackedPush(endOffset, batches.sizeBytes()));
             unackedBytes += batches.sizeBytes();
-if (pacer != null) { pacer.onPushed(batches.sizeBytes(), isThrottled); }
+            if (pacer != null) {
+                pacer.onPushed(batches.sizeBytes(), isThrottled);
+            }
         }
         var message =
                 new ReplicaMessage.Push(
@@ -315,7 +346,8 @@ if (pacer != null) { pacer.onPushed(batches.sizeBytes(), isThrottled); }
                         nextOffset,
                         batches,
                         view.highWatermark(),
-                        log.logStartOffset(), isThrottled);
+                        log.logStartOffset(),
+                        isThrottled);
         nextOffset = endOffset;
         pushDue = false;
         context.ports().links().send(target.follower(), target.lane(), log.partition(), message);
@@ -338,7 +370,8 @@ if (pacer != null) { pacer.onPushed(batches.sizeBytes(), isThrottled); }
 
     private void fail() {
         if (!stopped) {
-            stop(); mailbox.accept(new PartitionMailboxMessage.PushEnded(this));
+            stop();
+            mailbox.accept(new PartitionMailboxMessage.PushEnded(this));
         }
     }
 }

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
-import dev.weir.replica.core.ReplicaMessage;
-import dev.weir.replica.core.ReplicationLane;
-import java.util.List;
-import dev.weir.replica.core.CatchUpPriority;
-import java.nio.ByteBuffer;
 import dev.weir.log.PartitionLog;
+import dev.weir.replica.core.CatchUpPriority;
 import dev.weir.replica.core.ReplicaEffect;
+import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicaStateSnapshot;
+import dev.weir.replica.core.ReplicationLane;
 
 import org.jspecify.annotations.Nullable;
 
+import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
@@ -24,7 +24,7 @@ final class FollowerPushStreams {
     private final PartitionContext context;
     private final Consumer<PartitionMailboxMessage> mailbox;
     private final TreeMap<Integer, FollowerPushStream> streams = new TreeMap<>();
-private CatchUpPriority priority = CatchUpPriority.REASSIGNMENT;
+    private CatchUpPriority priority = CatchUpPriority.REASSIGNMENT;
 
     FollowerPushStreams(
             PartitionLog log, PartitionContext context, Consumer<PartitionMailboxMessage> mailbox) {
@@ -37,26 +37,33 @@ private CatchUpPriority priority = CatchUpPriority.REASSIGNMENT;
     void start(ReplicaEffect.StartPush target, int leaderEpoch) {
         stop(target.follower());
         var pacer = target.lane() == ReplicationLane.CATCHING_UP ? newPacer() : null;
-streams.put(target.follower(), new FollowerPushStream(log, context, target, leaderEpoch, pacer, mailbox)); }
+        streams.put(
+                target.follower(),
+                new FollowerPushStream(log, context, target, leaderEpoch, pacer, mailbox));
+    }
 
-private CatchUpPacer newPacer() {
- Runnable onGranted = () -> mailbox.accept(new PartitionMailboxMessage.ThrottleGranted());
- return new CatchUpPacer(context.ports().throttles().outgoing().open(priority, onGranted));
-}
+    private CatchUpPacer newPacer() {
+        Runnable onGranted = () -> mailbox.accept(new PartitionMailboxMessage.ThrottleGranted());
+        return new CatchUpPacer(context.ports().throttles().outgoing().open(priority, onGranted));
+    }
 
-void setPriority(CatchUpPriority newPriority) {
- priority = newPriority;
- streams.values().forEach(stream -> stream.setPriority(newPriority));
-}
+    void setPriority(CatchUpPriority newPriority) {
+        priority = newPriority;
+        streams.values().forEach(stream -> stream.setPriority(newPriority));
+    }
 
-void onAppended(List<ByteBuffer> batches) {
- if (!streams.isEmpty()) { streams.values().forEach(stream -> stream.onAppended(batches)); }
-}
+    void onAppended(List<ByteBuffer> batches) {
+        if (!streams.isEmpty()) {
+            streams.values().forEach(stream -> stream.onAppended(batches));
+        }
+    }
 
-void onAck(int follower, ReplicaMessage.Ack ack) {
- var stream = streams.get(follower);
- if (stream != null) { stream.onAck(ack); }
-}
+    void onAck(int follower, ReplicaMessage.Ack ack) {
+        var stream = streams.get(follower);
+        if (stream != null) {
+            stream.onAck(ack);
+        }
+    }
 
     void advance(int follower, long ackedEnd) {
         var stream = streams.get(follower);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
-import dev.weir.replica.core.CatchUpPriority;
 import dev.weir.log.FlushResult;
 import dev.weir.log.FlushTicket;
 import dev.weir.log.LogConfig;
@@ -9,6 +8,7 @@ import dev.weir.log.LogException;
 import dev.weir.log.PartitionLog;
 import dev.weir.mailbox.Mailbox;
 import dev.weir.mailbox.MailboxHandler;
+import dev.weir.replica.core.CatchUpPriority;
 import dev.weir.replica.core.LookupsAwaitingFlush;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.PushedBatches;
@@ -54,7 +54,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
     private final LogCleanupCoordinator cleanup;
     private final FollowerPushStreams pushStreams;
     private final CatchUpCreditIssuer credit;
-private final DeferredEffects deferredEffects;
+    private final DeferredEffects deferredEffects;
     private final AppendRejectionTracker appendRejections;
     private final LookupsAwaitingFlush<Runnable> flushWaiters = new LookupsAwaitingFlush<>();
 
@@ -95,8 +95,11 @@ private final DeferredEffects deferredEffects;
         this.truncation = new TruncationTask(log, context.threads().blockingIo(), this::post);
         this.cleanup = new LogCleanupCoordinator(log, context.threads(), this::post);
         this.pushStreams = new FollowerPushStreams(log, context, this::post);
-        this.credit = new CatchUpCreditIssuer(context.ports().throttles().incoming(), () -> post(new PartitionMailboxMessage.ThrottleGranted()));
-this.deferredEffects = new DeferredEffects(log.partition(), context.ports());
+        this.credit =
+                new CatchUpCreditIssuer(
+                        context.ports().throttles().incoming(),
+                        () -> post(new PartitionMailboxMessage.ThrottleGranted()));
+        this.deferredEffects = new DeferredEffects(log.partition(), context.ports());
         this.appendRejections = new AppendRejectionTracker(log.partition());
         this.view = replica.view();
         this.wantsTicks = view.wantsTicks();
@@ -160,10 +163,10 @@ this.deferredEffects = new DeferredEffects(log.partition(), context.ports());
             case PartitionMailboxMessage.ApplyImage(var config, var image) -> {
                 pendingConfig = config;
                 configure();
-var priority = CatchUpPriority.of(image.assignment(), image.config());
-pushStreams.setPriority(priority);
-credit.setPriority(priority);
-step(image);
+                var priority = CatchUpPriority.of(image.assignment(), image.config());
+                pushStreams.setPriority(priority);
+                credit.setPriority(priority);
+                step(image);
             }
             case PartitionMailboxMessage.Clean _ -> clean();
             case PartitionMailboxMessage.LogStartCheckpointed(var written) -> {
@@ -201,9 +204,9 @@ step(image);
             case PartitionMailboxMessage.PushResumed(var stream, boolean link) ->
                     stream.resume(link);
             case PartitionMailboxMessage.ThrottleGranted _ -> {
-// The end of the turn uses the grant.
-}
-case PartitionMailboxMessage.PushReadDone(var stream, var result) ->
+                // The end of the turn uses the grant.
+            }
+            case PartitionMailboxMessage.PushReadDone(var stream, var result) ->
                     stream.onRead(view, result);
             case PartitionMailboxMessage.PushReadFailed(var stream, var failure) ->
                     stream.onReadFailed(failure);
@@ -225,8 +228,12 @@ case PartitionMailboxMessage.PushReadDone(var stream, var result) ->
                 pushStreams.tick();
                 truncation.tick(context.clocks().monotonicMs());
             }
-            case ReplicaEvent.Received(_, ReplicaMessage.Push push) -> { currentPush = push.batches(); credit.onPush(push); }
-case ReplicaEvent.Received(int follower, ReplicaMessage.Ack ack) -> pushStreams.onAck(follower, ack);
+            case ReplicaEvent.Received(_, ReplicaMessage.Push push) -> {
+                currentPush = push.batches();
+                credit.onPush(push);
+            }
+            case ReplicaEvent.Received(int follower, ReplicaMessage.Ack ack) ->
+                    pushStreams.onAck(follower, ack);
             default -> {
                 // Other events concern only the state machine.
             }
@@ -243,9 +250,9 @@ case ReplicaEvent.Received(int follower, ReplicaMessage.Ack ack) -> pushStreams.
     public void onTurnEnd() {
         writeAppends();
         view = replica.view();
-releaseWrittenBatches();
-credit.renew(replica, deferredEffects::add);
-deferredEffects.deliver(view);
+        releaseWrittenBatches();
+        credit.renew(replica, deferredEffects::add);
+        deferredEffects.deliver(view);
         resumeLookups();
         pushStreams.pump(view, justAppended);
         justAppended = null;
@@ -282,9 +289,9 @@ deferredEffects.deliver(view);
             step(new ReplicaEvent.Failed(reason, false));
             releasePush();
             view = replica.view();
-releaseWrittenBatches();
-credit.renew(replica, deferredEffects::add);
-deferredEffects.deliver(view);
+            releaseWrittenBatches();
+            credit.renew(replica, deferredEffects::add);
+            deferredEffects.deliver(view);
             resumeLookups();
             if (currentProduce != null && !currentProduce.isCompleted()) {
                 currentProduce.complete(new ProduceOutcome.LogDirOffline(reason, false));
@@ -334,12 +341,11 @@ deferredEffects.deliver(view);
                 case ReplicaEffect.RequestFlush _ -> flusher.markNeeded();
                 case ReplicaEffect.CompleteProduce _,
                         ReplicaEffect.CompleteFetch _,
-                        
                         ReplicaEffect.ProposeIsr _,
                         ReplicaEffect.ConfirmFsync _ ->
                         deferredEffects.add(effect);
                 case ReplicaEffect.Send send -> deferredEffects.add(credit.withCredit(send));
-case ReplicaEffect.ReleasePushed _ -> releasePush();
+                case ReplicaEffect.ReleasePushed _ -> releasePush();
                 case ReplicaEffect.StartPush stream ->
                         pushStreams.start(stream, replica.view().role().leaderEpoch());
                 case ReplicaEffect.AdvancePushWindow(int follower, long ackedEnd) ->
@@ -456,8 +462,10 @@ case ReplicaEffect.ReleasePushed _ -> releasePush();
                 outcome instanceof ReplicaEvent.Appended(long end) && !pushStreams.isEmpty()
                         ? JustAppendedBatches.of(base, end, batches, context.ports().onBytesHeld())
                         : null;
-if (outcome instanceof ReplicaEvent.Appended) { pushStreams.onAppended(batches); }
-step(outcome);
+        if (outcome instanceof ReplicaEvent.Appended) {
+            pushStreams.onAppended(batches);
+        }
+        step(outcome);
     }
 
     private void writeReplicated(PushedBatches batches) {

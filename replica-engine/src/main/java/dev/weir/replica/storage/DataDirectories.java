@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
-import java.util.function.Predicate;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogException;
 import dev.weir.mailbox.NamedThreadFactory;
@@ -23,6 +22,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 
 /// Opens and manages all data directories of a node. The main directory (`data.dir`) is required.
 /// Each extra directory (`data.extra.dirs`) is opened, fails and recovers independently.
@@ -157,12 +157,18 @@ public final class DataDirectories implements AutoCloseable {
     /// before the first call.
     ///
     /// @param metadataId the id of the metadata log
-    /// @param isReassigned tests whether, in that image, a partition exists, has no replica on this node
-///   and is fully replicated; its files are then deleted without delay. Called on a background thread
-/// @param onOrphansKnown runs on a background thread whenever [#orphans] may have changed
-    public void onImageApplied(UUID metadataId, long offset, Predicate<TopicIdPartition> isReassigned, Runnable onOrphansKnown) {
+    /// @param isReassigned tests whether, in that image, a partition exists, has no replica on this
+    ///   node and is fully replicated; its files are then deleted without delay. Called on a
+    ///   background thread
+    /// @param onOrphansKnown runs on a background thread whenever [#orphans] may have changed
+    public void onImageApplied(
+            UUID metadataId,
+            long offset,
+            Predicate<TopicIdPartition> isReassigned,
+            Runnable onOrphansKnown) {
         directories.forEach(
-                directory -> directory.onImageApplied(metadataId, offset, isReassigned, onOrphansKnown));
+                directory ->
+                        directory.onImageApplied(metadataId, offset, isReassigned, onOrphansKnown));
     }
 
     /// Returns the orphaned partitions of all open directories.

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
-import java.util.function.Predicate;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogException;
@@ -42,6 +41,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
 
 /// One open, locked data directory of a node. Owns the partitions in it, their threads, and the
 /// periodic checkpoint, retention and scrubbing tasks.
@@ -380,10 +380,14 @@ public final class DataDirectory implements AutoCloseable {
 
     /// Records that [#partitions] reflect an image. Persists the directory's [MetadataOriginMarker]
     /// in the background if it has changed, and then deletes the strays that were reassigned.
-///
-/// @param isReassigned see [StrayPartitionTracker#deleteReassigned]
-/// @param onRecorded runs after that, when [StrayPartitionTracker#orphans] is up to date
-    void onImageApplied(UUID metadataId, long offset, Predicate<TopicIdPartition> isReassigned, Runnable onRecorded) {
+    ///
+    /// @param isReassigned see [StrayPartitionTracker#deleteReassigned]
+    /// @param onRecorded runs after that, when [StrayPartitionTracker#orphans] is up to date
+    void onImageApplied(
+            UUID metadataId,
+            long offset,
+            Predicate<TopicIdPartition> isReassigned,
+            Runnable onRecorded) {
         appliedOffset = offset;
         if (!failed.get() && strays.isOriginOutdated()) {
             runInBackground(
@@ -397,8 +401,13 @@ public final class DataDirectory implements AutoCloseable {
                                             + " the next metadata change",
                                     e);
                         } finally {
-                            onRecorded.run(); } }); }
-if (!failed.get() && strays.hasDeletable()) { runInBackground(() -> strays.deleteReassigned(isReassigned)); }
+                            onRecorded.run();
+                        }
+                    });
+        }
+        if (!failed.get() && strays.hasDeletable()) {
+            runInBackground(() -> strays.deleteReassigned(isReassigned));
+        }
     }
 
     StrayPartitionTracker strays() {

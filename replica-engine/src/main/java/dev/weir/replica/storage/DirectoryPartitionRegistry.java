@@ -69,7 +69,8 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
             new HashMap<>();
 
     /// Removals that may still be running. Modified only under `applyLock`.
-    private final ConcurrentHashMap<TopicIdPartition, CompletableFuture<Void>> removals = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<TopicIdPartition, CompletableFuture<Void>> removals =
+            new ConcurrentHashMap<>();
 
     /// The partitions that failed to open because of a temporary shortage of resources, with the
     /// recovery mode for the retry.
@@ -191,7 +192,12 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         }
         hasAppliedImage = true;
         var opened =
-                changes.stream().flatMap(change -> apply(change, unverified).map(opening -> afterRemoval(change.id(), opening)).stream())
+                changes.stream()
+                        .flatMap(
+                                change ->
+                                        apply(change, unverified)
+                                                .map(opening -> afterRemoval(change.id(), opening))
+                                                .stream())
                         .map(
                                 activation ->
                                         unverified
@@ -207,20 +213,24 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         }
     }
 
-    /// Opens a partition once the files of its previous replica are deleted, or that has timed out. No
-/// thread waits meanwhile, because the deletion needs the same pool.
-private CompletableFuture<Activation> afterRemoval(TopicIdPartition id, Supplier<Activation> opening) {
- var removal = removals.get(id);
- return removal == null ? CompletableFuture.supplyAsync(opening, recovery)
-   : removal.copy().orTimeout(CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS).handleAsync((_, _) -> opening.get(), recovery);
-}
+    /// Opens a partition once the files of its previous replica are deleted, or that has timed out.
+    /// No thread waits meanwhile, because the deletion needs the same pool.
+    private CompletableFuture<Activation> afterRemoval(
+            TopicIdPartition id, Supplier<Activation> opening) {
+        var removal = removals.get(id);
+        return removal == null
+                ? CompletableFuture.supplyAsync(opening, recovery)
+                : removal.copy()
+                        .orTimeout(CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                        .handleAsync((_, _) -> opening.get(), recovery);
+    }
 
-private boolean isBeingRemoved(TopicIdPartition id) {
- var removal = removals.get(id);
- return removal != null && !removal.isDone();
-}
+    private boolean isBeingRemoved(TopicIdPartition id) {
+        var removal = removals.get(id);
+        return removal != null && !removal.isDone();
+    }
 
-private void markVerified() {
+    private void markVerified() {
         if (hasOpenFailed) {
             LOG.warn(
                     "Not all logs could be recovered after the data directory's failure; recovery"
@@ -266,21 +276,32 @@ private void markVerified() {
                     changePartition(last, next);
                     yield maybeReopen(next);
                 }
-                if (next.assignment().isNewReplica(context.identity().nodeId()) && !isBeingRemoved(next.id())) { strays.discardLeftovers(next.id()); }
-strays.onAssigned(next.id());
-if (!isBeingRemoved(next.id()) && !unverified && mayOpenLazily(next)) {
+                if (next.assignment().isNewReplica(context.identity().nodeId())
+                        && !isBeingRemoved(next.id())) {
+                    strays.discardLeftovers(next.id());
+                }
+                strays.onAssigned(next.id());
+                if (!isBeingRemoved(next.id()) && !unverified && mayOpenLazily(next)) {
                     open.put(next.id(), lazy(next));
                     yield Optional.empty();
                 }
                 yield Optional.of(
-                        () -> openPartition(next, unverified ? postFailureMode(next) : RecoveryMode.KEEP_ALL));
+                        () ->
+                                openPartition(
+                                        next,
+                                        unverified
+                                                ? postFailureMode(next)
+                                                : RecoveryMode.KEEP_ALL));
             }
-            case ReplicaAssignmentChange.Removed(TopicIdPartition id, var successor) -> { var last = assigned.remove(id);
-if (last != null && successor.isPresent() && open.get(id) instanceof LocalPartition partition) {
- // Pending requests then fail with the new leader as a hint.
- partition.applyImage(successor.get(), last.config(), last.logConfig());
-}
-highWatermarks.remove(id);
+            case ReplicaAssignmentChange.Removed(TopicIdPartition id, var successor) -> {
+                var last = assigned.remove(id);
+                if (last != null
+                        && successor.isPresent()
+                        && open.get(id) instanceof LocalPartition partition) {
+                    // Pending requests then fail with the new leader as a hint.
+                    partition.applyImage(successor.get(), last.config(), last.logConfig());
+                }
+                highWatermarks.remove(id);
                 pendingRetries.remove(id);
                 corrupt.remove(id);
                 awaitingResignation.remove(id);
@@ -364,10 +385,14 @@ highWatermarks.remove(id);
 
     private Partition openOrOffline(ReplicaAssignmentChange.Assigned next, RecoveryMode mode) {
         if (isBeingRemoved(next.id())) {
- pendingRetries.put(next.id(), mode);
- return new OfflinePartition(next.id(), next.assignment(), "the previous replica of the partition on this node is still being closed");
-}
-Partition partition; try {
+            pendingRetries.put(next.id(), mode);
+            return new OfflinePartition(
+                    next.id(),
+                    next.assignment(),
+                    "the previous replica of the partition on this node is still being closed");
+        }
+        Partition partition;
+        try {
             partition = quarantine.open(next, mode, lastHighWatermark(next.id()));
             pendingRetries.remove(next.id());
             corrupt.remove(next.id());
@@ -522,10 +547,10 @@ Partition partition; try {
                 last instanceof LazyPartition lazyPartition
                         ? lazyPartition.close().thenCompose(DirectoryPartitionRegistry::close)
                         : close(last);
-// The deletion has no timeout, because a running flush still uses the files. If an earlier
-// removal is pending, the log was never reopened, and that removal deletes it.
-return isBeingRemoved(id) ? closed : closed.thenRunAsync(() -> delete(id), recovery);
-}
+        // The deletion has no timeout, because a running flush still uses the files. If an earlier
+        // removal is pending, the log was never reopened, and that removal deletes it.
+        return isBeingRemoved(id) ? closed : closed.thenRunAsync(() -> delete(id), recovery);
+    }
 
     private static CompletableFuture<Void> close(@Nullable Partition partition) {
         return partition instanceof LocalPartition local

@@ -95,10 +95,13 @@ final class MultiDirectoryPartitions implements PartitionRegistry {
             hasAppliedImage = true;
         }
         for (var change : changes) {
- if (change instanceof ReplicaAssignmentChange.Assigned next && isAddedAgain(next)) {
-   changesByDirectory.computeIfAbsent(partitionDirectories.remove(next.id()), _ -> new ArrayList<>()).add(new ReplicaAssignmentChange.Removed(next.id()));
- }
- resolveDirectory(change)
+            if (change instanceof ReplicaAssignmentChange.Assigned next && isAddedAgain(next)) {
+                changesByDirectory
+                        .computeIfAbsent(
+                                partitionDirectories.remove(next.id()), _ -> new ArrayList<>())
+                        .add(new ReplicaAssignmentChange.Removed(next.id()));
+            }
+            resolveDirectory(change)
                     .filter(directories::containsKey)
                     .ifPresent(
                             directoryId ->
@@ -112,15 +115,19 @@ final class MultiDirectoryPartitions implements PartitionRegistry {
                 .forEach(part -> part.forEach(change -> unavailable.remove(change.id())));
     }
 
-    /// Returns whether the replica is now in another open directory. This happens if it was removed from
-/// this node and added again, and the images in between were skipped.
-private boolean isAddedAgain(ReplicaAssignmentChange.Assigned next) {
- var current = partitionDirectories.get(next.id());
- var assigned = directoryOf(next.assignment());
- return current != null && !current.equals(assigned) && directories.containsKey(current) && directories.containsKey(assigned) && !next.assignment().isr().contains(nodeId);
-}
+    /// Returns whether the replica is now in another open directory. This happens if it was removed
+    /// from this node and added again, and the images in between were skipped.
+    private boolean isAddedAgain(ReplicaAssignmentChange.Assigned next) {
+        var current = partitionDirectories.get(next.id());
+        var assigned = directoryOf(next.assignment());
+        return current != null
+                && !current.equals(assigned)
+                && directories.containsKey(current)
+                && directories.containsKey(assigned)
+                && !next.assignment().isr().contains(nodeId);
+    }
 
-private Optional<UUID> resolveDirectory(ReplicaAssignmentChange change) {
+    private Optional<UUID> resolveDirectory(ReplicaAssignmentChange change) {
         return switch (change) {
             case ReplicaAssignmentChange.Assigned next -> {
                 // The controller never moves a replica out of a directory that this process

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
-import java.util.Optional;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.core.PartitionConfig;
+
+import java.util.Optional;
 
 /// A metadata change that affects one partition replica on this node: it is either assigned (or
 /// updated) or removed.
@@ -26,10 +27,13 @@ public sealed interface ReplicaAssignmentChange {
     /// The partition is no longer assigned to this node, because its topic was deleted or it was
     /// reassigned. Its files are renamed immediately and deleted in the background.
     ///
-    /// @param successor the partition's state without this replica, from which pending requests learn
-    ///   the leader; empty if the topic was deleted
-    record Removed(TopicIdPartition id, Optional<PartitionAssignment> successor) implements ReplicaAssignmentChange {
-    /// Creates the change for a partition whose topic was deleted.
-    public Removed(TopicIdPartition id) { this(id, Optional.empty()); }
-}
+    /// @param successor the partition's state without this replica, from which pending requests
+    ///   learn the leader; empty if the topic was deleted
+    record Removed(TopicIdPartition id, Optional<PartitionAssignment> successor)
+            implements ReplicaAssignmentChange {
+        /// Creates the change for a partition whose topic was deleted.
+        public Removed(TopicIdPartition id) {
+            this(id, Optional.empty());
+        }
+    }
 }

@@ -114,54 +114,75 @@ final class StrayPartitionTracker {
     }
 
     /// Stops treating a partition as a stray. Must be called before its log is opened; waits if its
-/// files are being deleted.
-synchronized void onAssigned(TopicIdPartition id) {
- firstSeenMs.remove(id);
- orphans.remove(id);
-}
+    /// files are being deleted.
+    synchronized void onAssigned(TopicIdPartition id) {
+        firstSeenMs.remove(id);
+        orphans.remove(id);
+    }
 
-/// Removes the files that an earlier replica left behind, before a reassignment adds a new one. The
-/// old log may have keys whose tombstones the other replicas have since removed. A possible orphan is
-/// quarantined instead of deleted. Blocks on the disk.
-///
-/// Does nothing for the first image, in which the files belong to the replica that is being added.
-synchronized void discardLeftovers(TopicIdPartition id) {
- try {
-  if (!hasScanned || !directory.disk().isDirectory(directory.path().resolve(id.directoryName()))) { return; }
-  if (firstSeenMs.containsKey(id) && mayBeOrphan(id)) {
-   var path = directory.quarantineLog(id, clocks.wallMs().getAsLong());
-   directory.quarantine().markRefilled(id);
-   LOG.atWarn().addKeyValue("partition", id).log("Moved the files of an earlier replica to {}, because a reassignment adds a new one", path);
-  } else { directory.delete(id); }
- } catch (LogException e) {
-  LOG.atWarn().addKeyValue("partition", id).setCause(e).log("Failed to remove the files of an earlier replica");
- }
-}
+    /// Removes the files that an earlier replica left behind, before a reassignment adds a new one.
+    /// The old log may have keys whose tombstones the other replicas have since removed. A possible
+    /// orphan is quarantined instead of deleted. Blocks on the disk.
+    ///
+    /// Does nothing for the first image, in which the files belong to the replica that is being
+    /// added.
+    synchronized void discardLeftovers(TopicIdPartition id) {
+        try {
+            if (!hasScanned
+                    || !directory
+                            .disk()
+                            .isDirectory(directory.path().resolve(id.directoryName()))) {
+                return;
+            }
+            if (firstSeenMs.containsKey(id) && mayBeOrphan(id)) {
+                var path = directory.quarantineLog(id, clocks.wallMs().getAsLong());
+                directory.quarantine().markRefilled(id);
+                LOG.atWarn()
+                        .addKeyValue("partition", id)
+                        .log(
+                                "Moved the files of an earlier replica to {}, because a"
+                                    + " reassignment adds a new one",
+                                path);
+            } else {
+                directory.delete(id);
+            }
+        } catch (LogException e) {
+            LOG.atWarn()
+                    .addKeyValue("partition", id)
+                    .setCause(e)
+                    .log("Failed to remove the files of an earlier replica");
+        }
+    }
 
-/// Returns whether there may be strays other than orphans.
-synchronized boolean hasDeletable() {
- return firstSeenMs.size() > orphans.size();
-}
+    /// Returns whether there may be strays other than orphans.
+    synchronized boolean hasDeletable() {
+        return firstSeenMs.size() > orphans.size();
+    }
 
-/// Deletes the strays that a reassignment has moved to other nodes, except for orphans. Blocks on
-/// the disk.
-///
-/// @param isReassigned tests whether other nodes hold all replicas of a partition, according to an
-///   image at least as new as the registration
-void deleteReassigned(Predicate<TopicIdPartition> isReassigned) {
- List<TopicIdPartition> candidates;
- synchronized (this) { candidates = List.copyOf(firstSeenMs.keySet()); }
- // One at a time, so that metadata can be applied in between.
- candidates.stream().filter(isReassigned).forEach(this::deleteUnlessOrphan);
-}
+    /// Deletes the strays that a reassignment has moved to other nodes, except for orphans. Blocks
+    /// on the disk.
+    ///
+    /// @param isReassigned tests whether other nodes hold all replicas of a partition, according to
+    ///   an image at least as new as the registration
+    void deleteReassigned(Predicate<TopicIdPartition> isReassigned) {
+        List<TopicIdPartition> candidates;
+        synchronized (this) {
+            candidates = List.copyOf(firstSeenMs.keySet());
+        }
+        // One at a time, so that metadata can be applied in between.
+        candidates.stream().filter(isReassigned).forEach(this::deleteUnlessOrphan);
+    }
 
-private synchronized void deleteUnlessOrphan(TopicIdPartition id) {
- if (firstSeenMs.containsKey(id) && !mayBeOrphan(id) && !inOtherDirectory.test(id) && remove(id)) {
-  firstSeenMs.remove(id);
- }
-}
+    private synchronized void deleteUnlessOrphan(TopicIdPartition id) {
+        if (firstSeenMs.containsKey(id)
+                && !mayBeOrphan(id)
+                && !inOtherDirectory.test(id)
+                && remove(id)) {
+            firstSeenMs.remove(id);
+        }
+    }
 
-/// Returns whether [#recordOrigin] has anything to write.
+    /// Returns whether [#recordOrigin] has anything to write.
     synchronized boolean isOriginOutdated() {
         return !recordedHash.equals(OptionalInt.of(assignedHash));
     }
@@ -211,7 +232,8 @@ private synchronized void deleteUnlessOrphan(TopicIdPartition id) {
                         .addKeyValue("partition", id)
                         .log(
                                 "Found files of a partition that is not assigned to this node; they"
-                                        + " will be deleted once other nodes hold all its replicas, or in 24 hours");
+                                    + " will be deleted once other nodes hold all its replicas, or"
+                                    + " in 24 hours");
             }
         }
         isClassified = true;

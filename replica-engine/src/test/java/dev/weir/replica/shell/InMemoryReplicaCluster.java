@@ -6,6 +6,8 @@ import dev.weir.common.IsrMember;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.sim.SimulatedDisk;
+import dev.weir.replica.CatchUpThrottle;
+import dev.weir.replica.CatchUpThrottles;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.ReplicaControllerChannel;
@@ -22,7 +24,9 @@ import dev.weir.replica.core.ReplicationLane;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.PriorityQueue;
 import java.util.TreeMap;
 
 /// Runs the replicas of one partition on several in-memory nodes, all on the test's thread. The
@@ -31,6 +35,7 @@ import java.util.TreeMap;
 public final class InMemoryReplicaCluster {
 
     private static final int MAX_STEPS = 100_000;
+    private static final long TICK_NS = 50_000_000L;
 
     public final TreeMap<Integer, InMemoryReplicaNode> nodes = new TreeMap<>();
 
@@ -64,7 +69,12 @@ public final class InMemoryReplicaCluster {
     private final TreeMap<String, Link> links = new TreeMap<>();
     private final ArrayDeque<Runnable> controller = new ArrayDeque<>();
     private final List<Runnable> waiting = new ArrayList<>();
+    private final TreeMap<Integer, CatchUpThrottles> throttles = new TreeMap<>();
+    private final PriorityQueue<TimerTask> timers =
+            new PriorityQueue<>(Comparator.comparingLong(TimerTask::dueNs));
     private long nowNs = 1_000_000_000L;
+
+    private record TimerTask(long dueNs, Runnable task) {}
 
     private record InFlightMessage(
             int from, int to, ReplicationLane lane, ReplicaMessage message) {}
@@ -92,10 +102,29 @@ public final class InMemoryReplicaCluster {
                         incarnationNumber,
                         disk,
                         new Clocks(() -> nowNs, () -> TestBatches.WALL_MS),
-                        new PartitionDependencies(new InMemoryLinks(id), new FakeController(id)),
+                        new PartitionDependencies(
+                                new InMemoryLinks(id),
+                                new FakeController(id),
+                                throttles(id),
+                                _ -> {}),
                         maxBatchBytes);
         nodes.put(id, node);
         return node;
+    }
+
+    /// Returns a node's catch-up throttles, which are unlimited at first.
+    CatchUpThrottles throttles(int id) {
+        return throttles.computeIfAbsent(
+                id, _ -> new CatchUpThrottles(newThrottle(), newThrottle()));
+    }
+
+    private CatchUpThrottle newThrottle() {
+        return new CatchUpThrottle(
+                () -> nowNs, (delayNs, task) -> timers.add(new TimerTask(nowNs + delayNs, task)));
+    }
+
+    int pendingTimers() {
+        return timers.size();
     }
 
     public InMemoryReplicaNode node(int id) {
@@ -233,7 +262,8 @@ public final class InMemoryReplicaCluster {
                             push.baseOffset(),
                             new CopiedBatches(copy),
                             push.highWatermark(),
-                            push.logStart());
+                            push.logStart(),
+                            push.isThrottled());
         }
         var to = nodes.get(inFlight.to());
         if (!lost && to != null) {
@@ -361,14 +391,25 @@ public final class InMemoryReplicaCluster {
 
     /// Advances the clock by 50 ms and ticks every partition, without running queued tasks.
     public void tick() {
-        nowNs += 50_000_000L;
+        tickAt(nowNs + TICK_NS);
+    }
+
+    private void tickAt(long timeNs) {
+        nowNs = timeNs;
         nodes.values().forEach(node -> node.partition.tick());
     }
 
     /// Advances the clock in ticks of 50 ms, running all pending work after each.
     public void advanceTime(long ms) {
         for (var passed = 0L; passed < ms; passed += 50) {
-            tick();
+            long tickNs = nowNs + TICK_NS;
+            while (!timers.isEmpty() && timers.element().dueNs() <= tickNs) {
+                var timer = timers.remove();
+                nowNs = Math.max(nowNs, timer.dueNs());
+                timer.task().run();
+                settle();
+            }
+            tickAt(tickNs);
             settle();
         }
     }

@@ -151,9 +151,9 @@ class PartitionConcurrencyTest {
             cluster.settle();
         }
         cluster.leader().readersHeld = true;
-        cluster.hold(1, 3, ReplicationLane.CATCHING_UP, true);
         cluster.partition(1, 3, false);
         cluster.advanceTime(1_000);
+        cluster.hold(1, 3, ReplicationLane.CATCHING_UP, true);
         assertThat(cluster.leader().readers).isNotEmpty();
         var held = cluster.bytesHeld;
         cluster.leader().partition.onLinkBroken(3, ReplicationLane.CATCHING_UP);

@@ -108,6 +108,35 @@ class DataDirectoriesTest {
     }
 
     @Test
+    void replicaThatWasAddedAgainInSkippedImagesChangesItsDirectory() {
+        try (var node = start(extra)) {
+            assertThat(produce(node, 1)).isInstanceOf(ProduceOutcome.Accepted.class);
+            var id = new TopicIdPartition(TOPIC, 1);
+            var assignment =
+                    AssignmentBuilder.of(
+                                    new AssignedReplica(2, new UUID(8, 2), new UUID(7, 2), true),
+                                    new AssignedReplica(1, new UUID(9, 1), MAIN, true))
+                            .replicationFactor(1)
+                            .isr(List.of(2))
+                            .epochs(3, 3)
+                            .build();
+
+            node.partitions()
+                    .apply(
+                            ++offset,
+                            List.of(
+                                    new ReplicaAssignmentChange.Assigned(
+                                            id,
+                                            assignment,
+                                            PartitionConfig.DEFAULT,
+                                            LogConfig.DEFAULT)));
+
+            assertThat(node.partitions().all()).hasSize(2);
+            assertThat(partition(node, 1).status().logEndOffset()).isZero();
+        }
+    }
+
+    @Test
     void placesPartitionsInAssignedDirectories() {
         try (var node = start(extra)) {
             assertThat(produce(node, 0)).isInstanceOf(ProduceOutcome.Accepted.class);

@@ -25,6 +25,7 @@ import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AlterIsrOutcome;
 import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.AssignmentBuilder;
+import dev.weir.replica.core.NotLeaderHint;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ProduceReceipt;
@@ -45,6 +46,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -318,6 +320,123 @@ class DataDirectoryTest {
                             disk.list(path()).stream()
                                     .map(Path::toString)
                                     .noneMatch(name -> name.endsWith(SegmentFileNames.DELETED)));
+        }
+    }
+
+    private static final AssignedReplica OTHER_NODE =
+            new AssignedReplica(2, new UUID(8, 2), new UUID(7, 2), true);
+
+    /// Returns the change with which a reassignment adds this node to a partition of node 2.
+    private static ReplicaAssignmentChange added(int partition) {
+        return new ReplicaAssignmentChange.Assigned(
+                id(partition),
+                AssignmentBuilder.of(
+                                OTHER_NODE, new AssignedReplica(1, new UUID(9, 1), DIRECTORY, true))
+                        .replicationFactor(1)
+                        .isr(List.of(2))
+                        .epochs(3, 3)
+                        .build(),
+                PartitionConfig.DEFAULT,
+                LogConfig.DEFAULT);
+    }
+
+    private static ReplicaAssignmentChange reassigned(int partition) {
+        return new ReplicaAssignmentChange.Removed(
+                id(partition), Optional.of(AssignmentBuilder.of(OTHER_NODE).epochs(2, 2).build()));
+    }
+
+    /// Leaves a record in each of the partitions 0 and 1, and stops.
+    private void writeTwoPartitions() {
+        try (var directory = formatted()) {
+            directory.onRegistered(1);
+            directory.partitions().apply(1, assigned(2, 1, 0));
+            directory.strays().recordOrigin(METADATA_ID, 1, () -> 1);
+            accepted(partition(directory, 0), "a");
+            accepted(partition(directory, 1), "b");
+        }
+    }
+
+    @Test
+    void reassignedReplicaNamesTheNewLeaderAndIsDeleted() {
+        try (var directory = formatted()) {
+            directory.onRegistered(1);
+            directory.partitions().apply(1, assigned(1, 1, 0));
+            var removed = partition(directory, 0);
+            accepted(removed, "a");
+            var fetch = new FetchParams(1, 1_000, OptionalInt.empty(), true);
+            var waiting = new CompletableFuture<FetchOutcome>();
+            var late = new CompletableFuture<FetchOutcome>();
+            var _ = removed.fetch(fetch, waiting::complete);
+
+            directory.partitions().apply(2, List.of(reassigned(0)));
+            await(() -> !disk.exists(path().resolve(id(0).directoryName())));
+            var _ = removed.fetch(fetch, late::complete);
+
+            var hint = new NotLeaderHint(2, 2);
+            assertThat(waiting).isCompletedWithValue(new FetchOutcome.Rejected(hint));
+            assertThat(late).isCompletedWithValue(new FetchOutcome.Rejected(hint));
+            assertThat(produce(removed, "late"))
+                    .isEqualTo(new ProduceOutcome.Rejected(hint, false));
+        }
+    }
+
+    @Test
+    void replicasThatAreAddedAgainDuringAFlushStartEmpty() {
+        try (var directory = formatted()) {
+            directory.onRegistered(1);
+            directory.partitions().apply(1, assigned(16, 1, 0));
+            for (int p = 0; p < 16; p++) {
+                partition(directory, p)
+                        .produce(TestBatches.command(TestBatches.of("a"), Acks.ALL), _ -> {});
+            }
+
+            directory
+                    .partitions()
+                    .apply(2, IntStream.range(0, 16).mapToObj(p -> reassigned(p)).toList());
+            directory
+                    .partitions()
+                    .apply(3, IntStream.range(0, 16).mapToObj(p -> added(p)).toList());
+
+            assertThat(directory.partitions().all())
+                    .hasSize(16)
+                    .extracting(Partition::status)
+                    .allMatch(
+                            status ->
+                                    status.logEndOffset() == 0 && status.offlineReason().isEmpty());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void deletesReassignedStrayWithoutDelayUnlessItIsAnOrphan(boolean isSameMetadata) {
+        writeTwoPartitions();
+        try (var directory = open()) {
+            directory.onRegistered(2);
+            directory.partitions().apply(2, List.of());
+            directory
+                    .strays()
+                    .recordOrigin(isSameMetadata ? METADATA_ID : new UUID(8, 8), 2, () -> 2);
+
+            directory.strays().deleteReassigned(id(0)::equals);
+
+            assertThat(disk.exists(path().resolve(id(0).directoryName())))
+                    .isEqualTo(!isSameMetadata);
+            assertThat(path().resolve(id(1).directoryName())).isDirectory();
+        }
+    }
+
+    @Test
+    void newReplicaKeepsItsLogAcrossARestartButDoesNotReuseAStray() {
+        writeTwoPartitions();
+        try (var directory = open()) {
+            directory.onRegistered(2);
+            directory.partitions().apply(2, List.of(added(0)));
+            directory.strays().recordOrigin(METADATA_ID, 2, () -> 2);
+
+            directory.partitions().apply(3, List.of(added(1)));
+
+            assertThat(partition(directory, 0).status().logEndOffset()).isEqualTo(1);
+            assertThat(partition(directory, 1).status().logEndOffset()).isZero();
         }
     }
 
