@@ -310,7 +310,15 @@ final class SimNodeStorage implements PartitionRegistry {
                         apply(next);
                     }
                 }
-                case ReplicaAssignmentChange.Removed removed -> remove(removed.id());
+                case ReplicaAssignmentChange.Removed(var id, var successor) -> {
+                    var last = assigned.get(id);
+                    if (last != null && successor.isPresent()) {
+                        apply(
+                                new ReplicaAssignmentChange.Assigned(
+                                        id, successor.get(), last.config(), last.logConfig()));
+                    }
+                    remove(id);
+                }
             }
         }
         if (isUnproven && !isFollowing && !isFailed) {

@@ -84,7 +84,8 @@ final class SimReplicaLinks implements ReplicaLinks {
                 push.baseOffset(),
                 bytes.length == 0 ? PushedBatches.NONE : new Bytes(bytes, simulation.checker()),
                 push.highWatermark(),
-                push.logStart());
+                push.logStart(),
+                push.isThrottled());
     }
 
     private void send(

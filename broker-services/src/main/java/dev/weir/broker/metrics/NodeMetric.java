@@ -145,12 +145,12 @@ public enum NodeMetric {
             "weir_replication_catchup_sent_bytes_total",
             "counter",
             "The part of `weir_replication_sent_bytes_total` that counted toward the catch-up"
-                + " throttle."),
+                    + " throttle."),
     CATCHUP_RECEIVED(
             "weir_replication_catchup_received_bytes_total",
             "counter",
             "The part of `weir_replication_received_bytes_total` that counted toward the catch-up"
-                + " throttle."),
+                    + " throttle."),
     CATCHUP_SEND_LIMIT(
             "weir_replication_catchup_send_limit_bytes_per_second",
             "gauge",
@@ -159,7 +159,7 @@ public enum NodeMetric {
             "weir_replication_catchup_receive_limit_bytes_per_second",
             "gauge",
             "The limit of the catch-up traffic that this node receives; 2^63-1 if it is"
-                + " unlimited."),
+                    + " unlimited."),
     REPLICATION_LINKS(
             "weir_replication_open_links",
             "gauge",

@@ -141,7 +141,7 @@ final class StrayPartitionTracker {
                         .addKeyValue("partition", id)
                         .log(
                                 "Moved the files of an earlier replica to {}, because a"
-                                    + " reassignment adds a new one",
+                                        + " reassignment adds a new one",
                                 path);
             } else {
                 directory.delete(id);

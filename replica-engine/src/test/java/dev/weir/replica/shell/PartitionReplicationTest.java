@@ -18,9 +18,13 @@ import dev.weir.replica.core.ReplicationLane;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /// Tests replication, truncation, retention and compaction with real partitions and logs in an
@@ -324,6 +328,38 @@ class PartitionReplicationTest {
             cluster.settle();
         }
         cluster.advanceTime(1_000);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"compaction", "retention"})
+    void newReplicaThatBecomesLeaderDetectsDuplicateOfRemovedBatch(String removedBy) {
+        cluster.hold(3, 1, ReplicationLane.CATCHING_UP, true);
+        cluster.elect(1, 1, 2);
+        Supplier<ByteBuffer> batch = () -> TestBatches.keyedSequenced(7, "k0", "first");
+        cluster.leader().produce("first", batch.get(), Acks.ALL);
+        cluster.settle();
+        if (removedBy.equals("compaction")) {
+            enableCompaction();
+        } else {
+            setRetentionBytes(1 << 10);
+        }
+        fill("later");
+        clean();
+        cluster.advanceTime(100);
+        clean();
+        assertThat(cluster.leader().records()).doesNotContain("first");
+        cluster.heal();
+        cluster.advanceTime(3_000);
+        assertThat(cluster.isr).contains(3);
+
+        cluster.elect(3, 2, 3);
+        cluster.settle();
+        cluster.leader().produce("retry", batch.get(), Acks.ALL);
+        cluster.settle();
+
+        var receipt = ((ProduceOutcome.Accepted) cluster.leader().outcomes.get("retry")).receipt();
+        assertThat(receipt.duplicate()).isTrue();
+        assertThat(receipt.baseOffset()).isZero();
     }
 
     @Test

@@ -67,6 +67,17 @@ public final class TestBatches {
         return builder.build();
     }
 
+    /// Returns the first batch of an idempotent producer, with one keyed record.
+    public static ByteBuffer keyedSequenced(long producerId, String key, String value) {
+        var builder = new RecordBatchBuilder(Compression.NONE, 1 << 20);
+        builder.tryAppend(
+                WALL_MS,
+                key.getBytes(StandardCharsets.UTF_8),
+                value.getBytes(StandardCharsets.UTF_8),
+                List.of());
+        return builder.producer(producerId, (short) 0, 0).build();
+    }
+
     private static RecordBatchBuilder builder(String... values) {
         var builder = new RecordBatchBuilder(Compression.NONE, 1 << 20);
         for (var value : values) {
