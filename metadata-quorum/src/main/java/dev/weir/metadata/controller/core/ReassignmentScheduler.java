@@ -179,7 +179,11 @@ final class ReassignmentScheduler {
                                 .broker(nodeId)
                                 .filter(DecisionContext::isActive)
                                 .isPresent();
+        // A replica on a full disk cannot rejoin the ISR. Waiting for it could deadlock with the
+        // reassignments that would free its disk.
+        var cannotRejoin = context.isFull(id, nodeId) && !state.isr().contains(nodeId);
         return isActive
+                && !cannotRejoin
                 && (!state.replicas().contains(nodeId) || context.isLive(id, state, nodeId));
     }
 }

@@ -117,14 +117,7 @@ class ReassignmentTest {
 
     @Test
     void keepsTheIntactReplicasUntilTheOnlyTargetReplicaIsRepaired() {
-        var context = allLive(image);
-        context.faults()
-                .put(
-                        new ControllerCommand.ReportFaultyReplicas(
-                                2,
-                                ControllerFixtures.incarnation(2),
-                                1,
-                                new TreeMap<>(Map.of(P0, ReplicaFault.DAMAGED))));
+        var context = withFault(2, ReplicaFault.DAMAGED);
         var command =
                 new ControllerCommand.AlterReassignments(
                         new TreeMap<>(Map.of(P0, List.of(2))), false);
@@ -135,6 +128,18 @@ class ReassignmentTest {
         assertThat(ReassignmentScheduler.nextBatch(context.with(image))).isEmpty();
         applyAndSettle(List.of());
         assertThat(p0(image).replicas()).containsExactly(2);
+    }
+
+    @Test
+    void doesNotWaitForAStayingReplicaWhoseDiskIsFull() {
+        reassign(1, 2, 4);
+        setIsr(1, 3, 4);
+        assertThat(p0(image).isReassigning()).isTrue();
+
+        image = image.with(ReassignmentScheduler.nextBatch(withFault(2, ReplicaFault.FULL)));
+
+        assertThat(p0(image).replicas()).containsExactly(1, 2, 4);
+        assertThat(p0(image).isr()).containsExactly(1, 4);
     }
 
     @Test
@@ -242,6 +247,18 @@ class ReassignmentTest {
         reassign(1, 2, 4);
 
         assertThat(image.with(List.of(new TopicDeleted(TOPIC))).topics().reassigning()).isEmpty();
+    }
+
+    private DecisionContext withFault(int nodeId, ReplicaFault fault) {
+        var context = allLive(image);
+        context.faults()
+                .put(
+                        new ControllerCommand.ReportFaultyReplicas(
+                                nodeId,
+                                ControllerFixtures.incarnation(nodeId),
+                                1,
+                                new TreeMap<>(Map.of(P0, fault))));
+        return context;
     }
 
     private long replicasOn(int nodeId) {
