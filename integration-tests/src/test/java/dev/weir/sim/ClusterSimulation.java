@@ -28,6 +28,7 @@ final class ClusterSimulation {
     private final SimMetadataQuorum quorum;
     private final SimOperator operator;
     private final SimReassigner reassigner;
+    private final ReassignmentFaultInjector reassignmentFaults;
     private final CorruptionInjector corruptionInjector;
     private final UUID clusterId;
     private final UUID topicId;
@@ -54,6 +55,7 @@ final class ClusterSimulation {
         quorum = new SimMetadataQuorum(engine, net, plan, counters, checker);
         operator = new SimOperator(this);
         reassigner = new SimReassigner(this);
+        reassignmentFaults = new ReassignmentFaultInjector(this);
         corruptionInjector = new CorruptionInjector(this);
         clusterId = uuid();
         topicId = uuid();
@@ -117,14 +119,14 @@ final class ClusterSimulation {
     private void startReassignments() {
         reassigner.start();
         new SimDecommissioner(this).start();
-        var faults = new ReassignmentFaultInjector(this);
+
         quorum.onCommitted(
                 (before, applied) -> {
                     for (var id : applied.delta().changedPartitions()) {
                         var next = applied.image().topics().partition(id).orElseThrow();
                         var last = before.topics().partition(id).orElse(next);
                         reassigner.onStateCommitted(id.partition(), last, next);
-                        faults.onStateCommitted(last, next);
+                        reassignmentFaults.onStateCommitted(id.partition(), last, next);
                     }
                 });
     }
@@ -167,6 +169,10 @@ final class ClusterSimulation {
 
     SimOperator operator() {
         return operator;
+    }
+
+    ReassignmentFaultInjector reassignmentFaults() {
+        return reassignmentFaults;
     }
 
     SimReassigner reassigner() {

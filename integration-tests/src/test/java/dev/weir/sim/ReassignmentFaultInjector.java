@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.record.PartitionState;
 
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 
 /// Injects faults at the moments when a reassignment is most exposed to them. The simulated logs
@@ -16,14 +19,33 @@ final class ReassignmentFaultInjector {
     private final SimulationEngine engine;
     private final SplittableRandom random;
 
+    /// The last ISR proposal that a leader has sent, by partition.
+    private final Map<Integer, ControllerCommand.AlterPartition> lastProposals = new HashMap<>();
+
     ReassignmentFaultInjector(ClusterSimulation simulation) {
         this.simulation = simulation;
         this.engine = simulation.engine();
         this.random = engine.independentRandom(32);
     }
 
-    /// Schedules a fault after some of the changes that add replicas or bring them in sync.
-    void onStateCommitted(PartitionState last, PartitionState next) {
+    void onIsrProposalSent(ControllerCommand.AlterPartition proposal) {
+        lastProposals.put(proposal.partition().partition(), proposal);
+    }
+
+    /// Schedules a fault after some of the changes that add replicas or bring them in sync. After
+    /// some removals, delivers a late duplicate of the last ISR proposal.
+    void onStateCommitted(int partition, PartitionState last, PartitionState next) {
+        var proposal = lastProposals.get(partition);
+        if (proposal != null
+                && !next.replicas().containsAll(last.replicas())
+                && random.nextInt(4) == 0) {
+            simulation
+                    .operator()
+                    .submit(
+                            proposal,
+                            outcome ->
+                                    engine.trace("late duplicate of an ISR proposal: " + outcome));
+        }
         var isProgress =
                 !last.replicas().containsAll(next.replicas())
                         || !last.isr().containsAll(next.isr());

@@ -90,7 +90,7 @@ final class ReassignmentMutations {
                             "OptionalInt.empty()"),
                     inController(
                             "accepts a proposed ISR with a removed replica",
-                            "Q S BROKEN",
+                            "T Q S BROKEN",
                             "AlterPartitionDecider",
                             "if (rejection.isPresent()) {",
                             """

@@ -74,6 +74,9 @@ final class SimControllerGateway implements ControllerGateway {
                     });
             return response;
         }
+        if (command instanceof ControllerCommand.AlterPartition proposal) {
+            simulation.reassignmentFaults().onIsrProposalSent(proposal);
+        }
         Consumer<CommandOutcome> caller = outcome -> reply(target, runId, outcome, response);
         var packet =
                 SimNetwork.Packet.of(target, "command", () -> execute(target, command, caller));

@@ -72,7 +72,17 @@ final class SimReassigner {
                 && ReassignmentInvariantChecker.dependsOnAddedReplicas(
                         next, simulation.quorum().reference())) {
             soon(20, () -> request(partition, List.of()));
+        } else if (hasNewFormerMember(last, next)
+                && !next.isr().isEmpty()
+                && random.nextInt(3) == 0) {
+            soon(5, () -> request(partition, next.isr()));
         }
+    }
+
+    /// Returns whether a replica has just entered the ELR or become `recovering`.
+    private static boolean hasNewFormerMember(PartitionState last, PartitionState next) {
+        return !last.elr().containsAll(next.elr())
+                || !last.recovering().containsAll(next.recovering());
     }
 
     private void soon(int maxDelayMs, Runnable action) {
