@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 
@@ -19,7 +20,7 @@ import java.util.TreeMap;
 ///    partitions per receiving node at a time.
 /// 2. They catch up and join the ISR like any other follower.
 /// 3. One record then removes the other replicas, sets the replication factor and, if the leader
-///    was removed, elects a target replica.
+///    was removed or the target has another preferred leader, elects a target replica.
 ///
 /// The next step is a function of the metadata and the live brokers, so any controller continues
 /// where the previous one stopped. An instance computes one batch.
@@ -154,6 +155,13 @@ final class ReassignmentScheduler {
         if (next.isr().size() >= context.minInsyncReplicas(id.topicId(), next)) {
             next = PartitionTransitions.withoutElr(next);
         }
+        var elected =
+                changesPreferredLeader(state) && isAvailable(id, state, target.getFirst(), context)
+                        ? RequestedElection.preferred(id, next, context)
+                        : Optional.<PartitionState>empty();
+        if (elected.isPresent()) {
+            return elected.get();
+        }
         if (next.leader().equals(state.leader())) {
             return next;
         }
@@ -162,6 +170,14 @@ final class ReassignmentScheduler {
         return PartitionTransitions.withLeader(
                 next,
                 OptionalInt.of(PartitionLeaderElector.bestCandidate(id, candidates, context)));
+    }
+
+    /// Returns whether the reassignment adds a replica and names another preferred leader. Without
+    /// an election, a new node would lead nothing until the next periodic check. A mere reordering
+    /// leaves the leader in place, as in Kafka.
+    private static boolean changesPreferredLeader(PartitionState state) {
+        return !state.originalReplicas().containsAll(state.targetReplicas())
+                && !state.targetReplicas().getFirst().equals(state.replicas().getFirst());
     }
 
     private static ReassignmentStage stage(

@@ -71,6 +71,15 @@ class ReassignmentTest {
     }
 
     @Test
+    void completionElectsANewPreferredLeaderEvenIfTheLeaderStays() {
+        reassign(4, 1, 2);
+        setIsr(1, 2, 3, 4);
+
+        assertThat(p0(image).leader()).hasValue(4);
+        assertThat(p0(image).leaderEpoch()).isEqualTo(6);
+    }
+
+    @Test
     void removingAFollowerRaisesTheLeaderEpoch() {
         reassign(1, 2, 4);
         setIsr(1, 2, 3, 4);
