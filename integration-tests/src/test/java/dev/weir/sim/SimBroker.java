@@ -176,7 +176,7 @@ final class SimBroker {
                 case LifecycleEffect.LivenessChanged(var isLive) ->
                         engine.trace("node " + node.id() + (isLive ? " is live" : " is fenced"));
                 case LifecycleEffect.MarkUnproven(var id) -> storage.markUnverified(id);
-                case LifecycleEffect.LogWaiting _ -> {}
+                case LifecycleEffect.LogWaiting _, LifecycleEffect.LogDecommissioned _ -> {}
                 case LifecycleEffect.LeadersMoved _ -> drain();
                 case LifecycleEffect.RejectedAsDuplicate(var reason) ->
                         simulation

@@ -4,6 +4,7 @@ package dev.weir.broker.kafka;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.PartitionState;
 
 import org.apache.kafka.common.protocol.Errors;
@@ -95,9 +96,22 @@ public final class KafkaClusterView {
         return image.get();
     }
 
-    /// Returns the unfenced brokers, ordered by id.
+    /// Returns the broker id that is advertised as the controller. Any node accepts controller
+    /// requests, so it is this node, unless it is decommissioned and hence missing from [#brokers].
+    public int controllerId() {
+        var brokers = image().brokers();
+        return advertisedId(
+                brokers.membership(nodeId) == BrokerMembership.DECOMMISSIONED
+                        ? brokers.serving().stream()
+                                .map(BrokerState::nodeId)
+                                .findFirst()
+                                .orElse(nodeId)
+                        : nodeId);
+    }
+
+    /// Returns the brokers that are neither fenced nor decommissioned, ordered by id.
     public List<BrokerState> liveBrokers() {
-        return image().brokers().all().stream().filter(broker -> !broker.isFenced()).toList();
+        return image().brokers().serving();
     }
 
     public boolean isLive(int broker) {

@@ -311,6 +311,8 @@ public final class BrokerLifecycleManager implements AutoCloseable {
                 }
             }
             case LifecycleEffect.LogWaiting(var reason, var sinceMs) -> logWaiting(reason, sinceMs);
+            case LifecycleEffect.LogDecommissioned() ->
+                    LOG.info("This node has been decommissioned and can be switched off");
             case LifecycleEffect.LeadersMoved(var remaining) -> leadersMoved.complete(remaining);
             case LifecycleEffect.Terminate(var reason) -> fail(reason);
             case LifecycleEffect.RejectedAsDuplicate(var reason) ->

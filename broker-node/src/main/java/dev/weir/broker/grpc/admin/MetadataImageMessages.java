@@ -175,10 +175,9 @@ public final class MetadataImageMessages {
         return ids.stream().map(TopicRefs::bytes).toList();
     }
 
-    /// Returns the client addresses of at most [#MAX_BROKER_ADDRESSES] unfenced brokers.
+    /// Returns the client addresses of at most [#MAX_BROKER_ADDRESSES] serving brokers.
     static List<String> brokerAddresses(ClusterImage image) {
-        return image.brokers().all().stream()
-                .filter(broker -> !broker.isFenced())
+        return image.brokers().serving().stream()
                 .limit(MAX_BROKER_ADDRESSES)
                 .map(MetadataImageMessages::address)
                 .toList();

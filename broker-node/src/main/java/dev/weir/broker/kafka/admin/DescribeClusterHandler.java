@@ -49,7 +49,7 @@ public final class DescribeClusterHandler implements KafkaApiHandler<DescribeClu
                 new DescribeClusterResponseData()
                         .setErrorMessage(null)
                         .setClusterId(node.clusterId())
-                        .setControllerId(node.advertisedId(node.nodeId()))
+                        .setControllerId(node.controllerId())
                         .setEndpointType(BROKER_ENDPOINT_TYPE);
         if (request.includeClusterAuthorizedOperations()) {
             response.setClusterAuthorizedOperations(

@@ -97,8 +97,7 @@ public final class MetadataHandler implements KafkaApiHandler<MetadataRequestDat
         var response =
                 new MetadataResponseData()
                         .setClusterId(node.clusterId())
-                        // Any live node accepts controller requests and forwards them.
-                        .setControllerId(node.advertisedId(node.nodeId()));
+                        .setControllerId(node.controllerId());
         for (var broker : node.brokers()) {
             response.brokers()
                     .add(

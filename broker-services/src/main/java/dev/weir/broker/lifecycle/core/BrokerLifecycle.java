@@ -9,6 +9,7 @@ import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.BrokerMembership;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -301,6 +302,9 @@ public final class BrokerLifecycle {
         if (!isRegistered() || image.offset() < registrationOffset) {
             return;
         }
+        if (isDecommissioned(image) && !isDecommissioned(appliedImage)) {
+            effects.add(new LifecycleEffect.LogDecommissioned());
+        }
         appliedImage = image;
         logEndReporter.onImageApplied(image);
         faults.onImageApplied(image);
@@ -328,17 +332,25 @@ public final class BrokerLifecycle {
             }
         } else if (!shutdown.isStarted()) {
             phase = Phase.FAILED;
-            effects.add(
-                    new Terminate(
-                            self.isPresent()
-                                    ? "another process registered as node "
-                                            + template.nodeId()
-                                            + ": stop it, or give this one another node.id"
-                                    : "node "
-                                            + template.nodeId()
-                                            + " was removed from the cluster"));
+            effects.add(new Terminate(describeLostRegistration(image)));
         }
         shutdown.onImageApplied(image, effects);
+    }
+
+    private String describeLostRegistration(ClusterImage image) {
+        int nodeId = template.nodeId();
+        if (image.brokers().broker(nodeId).isPresent()) {
+            return "another process registered as node "
+                    + nodeId
+                    + ": stop it, or give this one another node.id";
+        }
+        return isDecommissioned(image)
+                ? "node " + nodeId + " was decommissioned and can stay switched off"
+                : "node " + nodeId + " was removed from the cluster";
+    }
+
+    private boolean isDecommissioned(ClusterImage image) {
+        return image.brokers().membership(template.nodeId()) == BrokerMembership.DECOMMISSIONED;
     }
 
     /// Returns whether the controller still lists a directory as failed after the registration.

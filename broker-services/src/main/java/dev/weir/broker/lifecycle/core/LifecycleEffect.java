@@ -46,6 +46,9 @@ public sealed interface LifecycleEffect {
     /// Reports that the broker was unfenced (live) or fenced.
     record LivenessChanged(boolean isLive) implements LifecycleEffect {}
 
+    /// Logs that the broker has been decommissioned and can be switched off.
+    record LogDecommissioned() implements LifecycleEffect {}
+
     /// Logs why the broker is not ready yet. Emitted periodically.
     record LogWaiting(String reason, long sinceMs) implements LifecycleEffect {}
 

@@ -16,6 +16,8 @@ import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ReplicaFault;
 import dev.weir.metadata.record.BrokerFenced;
+import dev.weir.metadata.record.BrokerMembership;
+import dev.weir.metadata.record.BrokerMembershipChanged;
 import dev.weir.metadata.record.BrokerRemoved;
 import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.metadata.record.DirectoryFailed;
@@ -216,6 +218,24 @@ class BrokerLifecycleTest {
         script.apply(script.registered(NODE, new UUID(6, 6)));
 
         assertThat(of(LifecycleEffect.Terminate.class, script.applyImage())).hasSize(1);
+    }
+
+    @Test
+    void logsDecommissionOnceAndNamesItWhenUnregistered() {
+        script.join();
+        script.apply(
+                new BrokerMembershipChanged(NODE, new UUID(7, 7), BrokerMembership.DECOMMISSIONED));
+
+        assertThat(of(LifecycleEffect.LogDecommissioned.class, script.applyImage())).hasSize(1);
+        assertThat(of(LifecycleEffect.LogDecommissioned.class, script.applyImage())).isEmpty();
+
+        // The controller unregisters a decommissioned node that a network partition has cut off.
+        script.apply(new BrokerRemoved(NODE, script.registrationNumber(NODE)));
+        assertThat(of(LifecycleEffect.Terminate.class, script.applyImage()))
+                .singleElement()
+                .extracting(LifecycleEffect.Terminate::reason)
+                .asString()
+                .contains("was decommissioned");
     }
 
     @Test
