@@ -415,6 +415,7 @@ public final class BrokerNode implements AutoCloseable {
                         peers,
                         data.partitions(),
                         new LocalNodeStorageAdmin(data, retention::checkOrphans),
+                        data.paths(),
                         assignedOffset,
                         data::oldestFlushMs,
                         stallMonitor,

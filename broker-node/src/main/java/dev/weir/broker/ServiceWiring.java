@@ -2,7 +2,6 @@
 package dev.weir.broker;
 
 import dev.weir.broker.admin.AdminServices;
-import dev.weir.broker.admin.CommandSubmitter;
 import dev.weir.broker.admin.EffectiveConfigs;
 import dev.weir.broker.admin.NodeStorageAdmin;
 import dev.weir.broker.admin.QuorumProgressService;
@@ -22,7 +21,9 @@ import dev.weir.broker.grpc.admin.ExplainDependencies;
 import dev.weir.broker.grpc.admin.ExplainGrpcHandler;
 import dev.weir.broker.grpc.admin.MetadataGrpcHandler;
 import dev.weir.broker.grpc.admin.NodeStorageGrpcHandler;
+import dev.weir.broker.grpc.admin.NodeUsageGrpcHandler;
 import dev.weir.broker.grpc.admin.QuorumStatusClient;
+import dev.weir.broker.grpc.admin.ReassignmentGrpcHandler;
 import dev.weir.broker.grpc.admin.RemoteNodeStorageAdmin;
 import dev.weir.broker.grpc.admin.ReplicaSalvageGrpcHandler;
 import dev.weir.broker.grpc.admin.TopicDescriber;
@@ -56,7 +57,6 @@ import dev.weir.broker.net.PeerChannels;
 import dev.weir.broker.problem.NodeProblemRegistry;
 import dev.weir.broker.produce.NodeForwardingEnvironment;
 import dev.weir.broker.produce.ProduceService;
-import dev.weir.broker.reassignment.ReassignmentService;
 import dev.weir.broker.routing.ForwardingResources;
 import dev.weir.broker.routing.LeaderOffsetFetcher;
 import dev.weir.broker.routing.NodeInfoClient;
@@ -70,7 +70,10 @@ import dev.weir.replica.storage.PartitionRegistry;
 
 import io.grpc.ServerServiceDefinition;
 
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -101,6 +104,7 @@ public final class ServiceWiring implements AutoCloseable {
     private final Budgets budgets;
     private final ImageSubscription partitionCountSubscription;
     private final ImageSubscription incidentSubscription;
+    private final ImageSubscription joinSubscription;
     private final InProcessGrpcServer inProcessServer;
     private final List<ServerServiceDefinition> services;
     private final List<ServerServiceDefinition> forwardedServices;
@@ -113,6 +117,7 @@ public final class ServiceWiring implements AutoCloseable {
     /// @param peers the connections to other nodes
     /// @param partitions the replicas on this node
     /// @param storage the node's data directories
+    /// @param directories the paths of the open data directories by id, the main one first
     /// @param assignedOffset the metadata offset that has been applied to the replicas
     /// @param oldestFlushMs the age of the oldest flush in progress, in milliseconds; 0 if there is
     ///   none
@@ -125,6 +130,7 @@ public final class ServiceWiring implements AutoCloseable {
             PeerChannels peers,
             PartitionRegistry partitions,
             NodeStorageAdmin storage,
+            Map<UUID, Path> directories,
             AppliedOffsetTracker assignedOffset,
             LongSupplier oldestFlushMs,
             LongSupplier oldestWorkMs,
@@ -301,6 +307,15 @@ public final class ServiceWiring implements AutoCloseable {
         nodeClient.start();
         var clusterStatus = ClusterStatusWiring.start(dependencies, access, forwarding, nodeClient);
         incidentSubscription = dependencies.metadata().subscribe(clusterStatus.incidents());
+        var reassignment =
+                ReassignmentWiring.of(
+                        dependencies,
+                        access,
+                        adminServices.voters(),
+                        clusterStatus.incidents(),
+                        admin,
+                        timers);
+        joinSubscription = dependencies.metadata().subscribe(reassignment.joinBalancer());
         var statusCalls = new UnaryCallExecutor("status", admin, dependencies.metrics());
         var forwardedStatusCalls = new UnaryCallExecutor("status", admin, forwardedMeters);
         var internalMetadataService =
@@ -335,11 +350,7 @@ public final class ServiceWiring implements AutoCloseable {
                         access,
                         produceService,
                         adminServices,
-                        new ReassignmentService(
-                                dependencies.metadata(),
-                                access,
-                                new CommandSubmitter(
-                                        dependencies.metadata(), dependencies.assignedOffset())),
+                        reassignment.reassignments(),
                         quorum,
                         groupRoutes,
                         timers);
@@ -366,6 +377,8 @@ public final class ServiceWiring implements AutoCloseable {
                                         access,
                                         new UnaryCallExecutor("admin", admin, forwardedMeters))
                                 .bindService(),
+                        new NodeUsageGrpcHandler(reassignment.localUsage(), forwardedStatusCalls)
+                                .bindService(),
                         new NodeStatusGrpcHandler(
                                         dependencies.identity().nodeId(),
                                         dependencies.metadata(),
@@ -391,6 +404,12 @@ public final class ServiceWiring implements AutoCloseable {
                                         metadata, dependencies.identity(), topics, nodeClient)
                                 .bindService(),
                         new AdminGrpcHandler(metadata, topics, adminServices, deletions, salvage)
+                                .bindService(),
+                        new ReassignmentGrpcHandler(
+                                        reassignment.reassignments(),
+                                        reassignment.decommissions(),
+                                        new UnaryCallExecutor(
+                                                "admin", admin, dependencies.metrics()))
                                 .bindService(),
                         new ExplainGrpcHandler(explain, clusterStatus.health()::health)
                                 .bindService(),
@@ -446,6 +465,7 @@ public final class ServiceWiring implements AutoCloseable {
         inProcessServer.close();
         partitionCountSubscription.close();
         incidentSubscription.close();
+        joinSubscription.close();
         timers.close();
         workers.shutdown();
         admin.shutdown();

@@ -64,7 +64,7 @@ class PackageDependenciesTest {
                     "status: admin error explain group limits metadata metrics problem routing"
                             + " security",
                     "health: admin explain group metadata problem security status",
-                    "reassignment: admin error explain limits metadata security status",
+                    "reassignment: admin error explain metadata security status",
                     // Protocol adapters.
                     "grpc: admin config error explain fetch group health limits metadata metrics"
                             + " net problem produce reassignment routing security status GRPC",

@@ -57,6 +57,9 @@ class ErrorsDocTest {
 
     static {
         UNREACHABLE_ON_ONE_NODE.put(
+                ErrorReason.INSUFFICIENT_DISK_SPACE,
+                "requires a second node as the target; see ReassignmentApiTest");
+        UNREACHABLE_ON_ONE_NODE.put(
                 ErrorReason.NODE_UNREACHABLE,
                 "requires a second node that is down; see RetentionCommandsTest");
     }

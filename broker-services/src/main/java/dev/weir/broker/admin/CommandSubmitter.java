@@ -43,8 +43,19 @@ public record CommandSubmitter(MetadataSource metadata, AppliedOffsetTracker app
     public <R extends CommandResult> CompletionStage<CommittedCommandResult<R>> submit(
             ControllerCommand command, Class<R> resultType, RequestContext caller) {
         long timeoutMs = caller.timeoutMs(StreamTimer.nowMs(), ApiLimits.ACK_TIMEOUT_MS);
+        return send(withAuthor(command, caller), resultType, timeoutMs);
+    }
+
+    /// Like [#submit], for a change that the cluster makes without a request.
+    public <R extends CommandResult> CompletionStage<CommittedCommandResult<R>> submitWithoutAuthor(
+            ControllerCommand command, Class<R> resultType) {
+        return send(command, resultType, ApiLimits.ACK_TIMEOUT_MS);
+    }
+
+    private <R extends CommandResult> CompletionStage<CommittedCommandResult<R>> send(
+            ControllerCommand command, Class<R> resultType, long timeoutMs) {
         return metadata.gateway()
-                .submit(withAuthor(command, caller), Duration.ofMillis(timeoutMs))
+                .submit(command, Duration.ofMillis(timeoutMs))
                 .thenCompose(
                         outcome -> {
                             if (!(outcome instanceof CommandOutcome.Committed committed)) {

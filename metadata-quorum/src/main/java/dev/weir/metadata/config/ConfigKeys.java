@@ -300,6 +300,32 @@ public final class ConfigKeys {
                         + " before the controller moves them back. Set to 100 to disable automatic"
                         + " leader rebalancing.");
 
+    /// Whether a new node receives its share of the replicas automatically.
+    public static final ConfigKey REPLICA_BALANCE_ON_JOIN_ENABLE =
+            new ConfigKey(
+                    "replica.balance.on.join.enable",
+                    new ConfigKey.Type.Choice(List.of("true", "false")),
+                    "",
+                    "true",
+                    false,
+                    Set.of(ConfigKey.Level.CLUSTER),
+                    "Whether the cluster is balanced automatically a few seconds after a new node"
+                        + " has joined it. If `false`, a new node receives only new partitions"
+                        + " until you run `weir cluster balance`.");
+
+    /// The disk space that planned reassignments leave free.
+    public static final ConfigKey REPLICA_REASSIGNMENT_MIN_FREE_BYTES =
+            new ConfigKey(
+                    "replica.reassignment.min.free.bytes",
+                    new ConfigKey.Type.WholeNumber(-1, Long.MAX_VALUE),
+                    "bytes",
+                    "-1",
+                    false,
+                    Set.of(ConfigKey.Level.CLUSTER),
+                    "The space that must remain free on a disk after it has received the replicas"
+                        + " of a reassignment. -1 means 5% of the disk, but at most 10 GB. The"
+                        + " space that a node reserves for its metadata always remains free.");
+
     /// The limit of a node's catch-up traffic in each direction.
     public static final ConfigKey REPLICA_CATCHUP_BYTES_PER_SECOND =
             new ConfigKey(
@@ -345,6 +371,8 @@ public final class ConfigKeys {
                         TIMESTAMP_BEFORE_MAX_MS,
                         MAX_MESSAGE_BYTES,
                         OFFSETS_RETENTION_MS,
+                        REPLICA_BALANCE_ON_JOIN_ENABLE,
+                        REPLICA_REASSIGNMENT_MIN_FREE_BYTES,
                         REPLICA_CATCHUP_BYTES_PER_SECOND,
                         LEADER_REPLICATION_THROTTLED_RATE,
                         FOLLOWER_REPLICATION_THROTTLED_RATE,
@@ -366,7 +394,7 @@ public final class ConfigKeys {
                 false,
                 Set.of(ConfigKey.Level.BROKER),
                 "If set, replaces `replica.catchup.bytes.per.second` for the catch-up traffic that"
-                    + " this node "
+                        + " this node "
                         + verb
                         + ". Set by `kafka-reassign-partitions --throttle`.");
     }

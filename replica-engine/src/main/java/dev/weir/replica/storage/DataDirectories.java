@@ -186,6 +186,14 @@ public final class DataDirectories implements AutoCloseable {
         directories.forEach(directory -> directory.strays().deleteOrphan(id));
     }
 
+    /// Returns the paths of the open directories by id, the main one first.
+    public Map<UUID, Path> paths() {
+        var paths = new LinkedHashMap<UUID, Path>();
+        directories.forEach(
+                directory -> paths.put(directory.startupState().directoryId(), directory.path()));
+        return paths;
+    }
+
     /// Returns the partitions of all directories.
     public PartitionRegistry partitions() {
         return partitions;

@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc.admin;
+
+import dev.weir.api.v1.BalanceClusterRequest;
+import dev.weir.api.v1.BalanceClusterResponse;
+import dev.weir.api.v1.CancelDecommissionRequest;
+import dev.weir.api.v1.CancelDecommissionResponse;
+import dev.weir.api.v1.CancelReassignmentsRequest;
+import dev.weir.api.v1.CancelReassignmentsResponse;
+import dev.weir.api.v1.ChangeReplicationFactorRequest;
+import dev.weir.api.v1.ChangeReplicationFactorResponse;
+import dev.weir.api.v1.DecommissionNodeRequest;
+import dev.weir.api.v1.DecommissionNodeResponse;
+import dev.weir.api.v1.ListReassignmentsRequest;
+import dev.weir.api.v1.ListReassignmentsResponse;
+import dev.weir.api.v1.ReassignPartitionsRequest;
+import dev.weir.api.v1.ReassignPartitionsResponse;
+import dev.weir.api.v1.ReassignmentServiceGrpc;
+import dev.weir.api.v1.TopicRef;
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.grpc.UnaryCallExecutor;
+import dev.weir.broker.net.TopicRefs;
+import dev.weir.broker.reassignment.DecommissionService;
+import dev.weir.broker.reassignment.ReassignmentService;
+import dev.weir.broker.security.RequestedPartition;
+import dev.weir.broker.security.RequestedTopic;
+
+import io.grpc.stub.StreamObserver;
+
+import java.util.Optional;
+
+/// Implements the `weir.v1.ReassignmentService` gRPC API with [ReassignmentService] and
+/// [DecommissionService]. Thread-safe.
+public final class ReassignmentGrpcHandler
+        extends ReassignmentServiceGrpc.ReassignmentServiceImplBase {
+    private final ReassignmentService reassignments;
+    private final DecommissionService decommissions;
+    private final UnaryCallExecutor calls;
+
+    public ReassignmentGrpcHandler(
+            ReassignmentService reassignments,
+            DecommissionService decommissions,
+            UnaryCallExecutor calls) {
+        this.reassignments = reassignments;
+        this.decommissions = decommissions;
+        this.calls = calls;
+    }
+
+    @Override
+    public void reassignPartitions(
+            ReassignPartitionsRequest request,
+            StreamObserver<ReassignPartitionsResponse> observer) {
+        calls.execute(
+                observer,
+                caller -> {
+                    var targets =
+                            request.getPartitionsList().stream()
+                                    .map(
+                                            each ->
+                                                    new ReassignmentService.Target(
+                                                            partition(
+                                                                    each.getTopic(),
+                                                                    each.getPartition()),
+                                                            each.getTargetReplicasList()))
+                                    .toList();
+                    return reassignments
+                            .reassign(targets, request.getValidateOnly(), caller)
+                            .thenApply(
+                                    planned ->
+                                            ReassignPartitionsResponse.newBuilder()
+                                                    .setPlan(
+                                                            ReassignmentMessages.plan(
+                                                                    planned.plan()))
+                                                    .setMetadataOffset(planned.metadataOffset())
+                                                    .build());
+                });
+    }
+
+    @Override
+    public void cancelReassignments(
+            CancelReassignmentsRequest request,
+            StreamObserver<CancelReassignmentsResponse> observer) {
+        calls.execute(
+                observer,
+                caller -> {
+                    var partitions =
+                            request.getPartitionsList().stream()
+                                    .map(each -> partition(each.getTopic(), each.getPartition()))
+                                    .toList();
+                    if (request.getAll() != partitions.isEmpty()) {
+                        throw new ApiException(
+                                ApiError.badField(
+                                        "partitions",
+                                        "must be empty if 'all' is set, and not empty otherwise"));
+                    }
+                    var result =
+                            request.getAll()
+                                    ? reassignments.cancelAll(caller)
+                                    : reassignments.cancel(partitions, caller);
+                    return result.thenApply(
+                            cancelled ->
+                                    CancelReassignmentsResponse.newBuilder()
+                                            .setCancelledPartitions(cancelled.partitions())
+                                            .addAllWarnings(cancelled.warnings())
+                                            .setMetadataOffset(cancelled.metadataOffset())
+                                            .build());
+                });
+    }
+
+    @Override
+    public void listReassignments(
+            ListReassignmentsRequest request, StreamObserver<ListReassignmentsResponse> observer) {
+        var topic =
+                Optional.of(request.getTopic())
+                        .filter(name -> !name.isEmpty())
+                        .<RequestedTopic>map(RequestedTopic.ByName::new);
+        calls.execute(
+                observer,
+                caller ->
+                        reassignments.list(topic, caller).thenApply(ReassignmentMessages::listing));
+    }
+
+    @Override
+    public void changeReplicationFactor(
+            ChangeReplicationFactorRequest request,
+            StreamObserver<ChangeReplicationFactorResponse> observer) {
+        calls.execute(
+                observer,
+                caller -> {
+                    var result =
+                            reassignments.changeReplicationFactor(
+                                    TopicRefs.key(request.getTopic()),
+                                    request.getReplicationFactor(),
+                                    request.getValidateOnly(),
+                                    caller);
+                    return result.thenApply(
+                            planned ->
+                                    ChangeReplicationFactorResponse.newBuilder()
+                                            .setPlan(ReassignmentMessages.plan(planned.plan()))
+                                            .setMetadataOffset(planned.metadataOffset())
+                                            .build());
+                });
+    }
+
+    @Override
+    public void balanceCluster(
+            BalanceClusterRequest request, StreamObserver<BalanceClusterResponse> observer) {
+        calls.execute(
+                observer,
+                caller -> {
+                    var result = reassignments.balance(request.getValidateOnly(), caller);
+                    return result.thenApply(
+                            planned ->
+                                    BalanceClusterResponse.newBuilder()
+                                            .setPlan(ReassignmentMessages.plan(planned.plan()))
+                                            .setMetadataOffset(planned.metadataOffset())
+                                            .build());
+                });
+    }
+
+    @Override
+    public void decommissionNode(
+            DecommissionNodeRequest request, StreamObserver<DecommissionNodeResponse> observer) {
+        calls.execute(
+                observer,
+                caller ->
+                        decommissions
+                                .advance(request.getNodeId(), request.getValidateOnly(), caller)
+                                .thenApply(ReassignmentMessages::decommission));
+    }
+
+    @Override
+    public void cancelDecommission(
+            CancelDecommissionRequest request,
+            StreamObserver<CancelDecommissionResponse> observer) {
+        calls.execute(
+                observer,
+                caller -> {
+                    var result = decommissions.cancel(request.getNodeId(), caller);
+                    return result.thenApply(
+                            cancelled ->
+                                    CancelDecommissionResponse.newBuilder()
+                                            .setCancelledPartitions(cancelled.partitions())
+                                            .setMetadataOffset(cancelled.metadataOffset())
+                                            .build());
+                });
+    }
+
+    private static RequestedPartition partition(TopicRef topic, int number) {
+        return new RequestedPartition(TopicRefs.key(topic), number);
+    }
+}

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.reassignment;
+
+import dev.weir.broker.reassignment.core.ClusterUsage;
+import dev.weir.broker.reassignment.core.NodeUsage;
+import dev.weir.broker.status.OutageStartTracker;
+import dev.weir.metadata.image.ClusterImage;
+
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.IntFunction;
+
+/// Asks all live nodes for their current disk space and replica sizes. Nothing is cached. A node
+/// that does not respond is left out. Thread-safe; never blocks.
+///
+/// @param sources provides the source for a node id
+/// @param executor runs the stages that depend on a collection, which may compute a plan
+public record ClusterUsageCollector(
+        IntFunction<NodeUsageSource> sources, OutageStartTracker outages, Executor executor) {
+    /// Collects the sizes of the given topics, and of all topics that are being reassigned.
+    CompletableFuture<ClusterUsage> collect(ClusterImage image, Collection<UUID> topicIds) {
+        var topics = new HashSet<>(topicIds);
+        image.topics().reassigning().forEach(id -> topics.add(id.topicId()));
+        var reports = new ConcurrentHashMap<Integer, NodeUsage>();
+        var pending =
+                image.brokers().all().stream()
+                        .filter(broker -> !broker.isFenced())
+                        .map(
+                                broker ->
+                                        sources.apply(broker.nodeId())
+                                                .read(topics)
+                                                .thenAccept(
+                                                        report ->
+                                                                reports.put(
+                                                                        broker.nodeId(), report)))
+                        .toArray(CompletableFuture<?>[]::new);
+        return CompletableFuture.allOf(pending)
+                .handleAsync(
+                        (_, _) -> new ClusterUsage(image, reports, downForMs(image)), executor);
+    }
+
+    /// Collects the sizes of all topics.
+    CompletableFuture<ClusterUsage> collectAll(ClusterImage image) {
+        return collect(image, image.topics().byId().keySet());
+    }
+
+    private Map<Integer, Long> downForMs(ClusterImage image) {
+        long nowMs = System.currentTimeMillis();
+        var durations = new HashMap<Integer, Long>();
+        for (int node : image.brokers().byId().keySet()) {
+            outages.fencedSince(node)
+                    .ifPresent(sinceMs -> durations.put(node, Math.max(0, nowMs - sinceMs)));
+        }
+        return durations;
+    }
+}

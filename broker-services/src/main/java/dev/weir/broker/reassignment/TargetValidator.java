@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.reassignment;
+
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ControllerErrors;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.reassignment.core.PlacementPlan;
+import dev.weir.broker.security.AccessControl;
+import dev.weir.broker.security.Authorizer;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.RequestedPartition;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.controller.core.ReassignmentValidator;
+import dev.weir.metadata.image.ClusterImage;
+
+import java.util.List;
+
+/// Checks the targets of a request against one metadata image. Stateless.
+record TargetValidator(ClusterImage image, AccessControl access, RequestContext caller) {
+    /// Returns the id of a partition that may be reassigned to `target`.
+    ///
+    /// @param target empty to cancel the partition's reassignment
+    /// @throws ApiException if the partition is unknown, or the target is not allowed
+    TopicIdPartition validate(RequestedPartition partition, List<Integer> target) {
+        var topic =
+                access.resolveTopic(image, partition.topic(), caller, Authorizer.Operation.ALTER);
+        if (partition.number() < 0) {
+            throw new ApiException(
+                    ApiError.of(
+                            ErrorReason.UNKNOWN_TOPIC_OR_PARTITION,
+                            "topic '%s' has no partition %d; its partitions are 0 to %d"
+                                    .formatted(
+                                            topic.name(),
+                                            partition.number(),
+                                            topic.partitions().size() - 1)));
+        }
+        var id = new TopicIdPartition(topic.topicId(), partition.number());
+        ReassignmentValidator.validate(image, id, target)
+                .ifPresent(
+                        rejection -> {
+                            throw new ApiException(ControllerErrors.of(rejection));
+                        });
+        if (target.isEmpty() && !image.topics().reassigning().contains(id)) {
+            throw new ApiException(
+                    ApiError.of(
+                            ErrorReason.NO_REASSIGNMENT_IN_PROGRESS,
+                            name(id)
+                                    + " is not being reassigned; 'weir cluster reassignments' lists"
+                                    + " the partitions that are"));
+        }
+        return id;
+    }
+
+    /// Returns a name such as `orders-3`.
+    String name(TopicIdPartition id) {
+        return image.topics().topic(id.topicId()).orElseThrow().name() + "-" + id.partition();
+    }
+
+    /// @throws ApiException `INSUFFICIENT_DISK_SPACE` if the plan has left out a partition
+    static void requireSpace(PlacementPlan plan) {
+        if (!plan.withoutSpace().isEmpty()) {
+            throw new ApiException(lackOfSpace(plan.withoutSpace().firstEntry().getValue()));
+        }
+    }
+
+    static ApiError lackOfSpace(String shortage) {
+        return ApiError.of(
+                ErrorReason.INSUFFICIENT_DISK_SPACE, "not enough disk space: " + shortage);
+    }
+}

@@ -1,0 +1,227 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.reassignment.core;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.BiPredicate;
+import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
+
+/// Changes a [ReplicaLayout] in small steps until it is balanced. The goals are, in order:
+///
+/// 1. The replicas of each partition are spread evenly over the racks.
+/// 2. The nodes have equal numbers of replicas, of each topic and in total.
+/// 3. The nodes store similar numbers of bytes ([ByteBalancer]).
+/// 4. The nodes are the preferred leaders of equal numbers of partitions, of each topic and in
+///    total.
+///
+/// Each step improves one goal without harming an earlier one. Therefore the search ends, it copies
+/// no data without a benefit, and a balanced layout stays unchanged.
+///
+/// Only eligible nodes give or receive replicas. Partitions that are being reassigned or have no
+/// leader keep their replicas. An instance serves one plan.
+final class ReplicaBalancer {
+    /// A safety limit. A step for one goal can enable a step for another, but rarely more than
+    /// twice.
+    private static final int MAX_ROUNDS = 20;
+
+    private final List<LayoutNode> nodes;
+    private final List<LayoutPartition> movable;
+    private final PartitionScanner all;
+    private final Map<Integer, PartitionScanner> byTopic = new TreeMap<>();
+
+    private ReplicaBalancer(ReplicaLayout layout) {
+        nodes = layout.eligibleNodes();
+        movable =
+                layout.partitions().stream()
+                        .filter(
+                                partition ->
+                                        !partition.state().isReassigning()
+                                                && partition.state().leader().isPresent())
+                        .toList();
+        all = new PartitionScanner(movable);
+        movable.stream()
+                .collect(Collectors.groupingBy(LayoutPartition::topic))
+                .forEach(
+                        (topic, partitions) ->
+                                byTopic.put(topic, new PartitionScanner(partitions)));
+    }
+
+    static void balance(ReplicaLayout layout) {
+        new ReplicaBalancer(layout).run();
+    }
+
+    private void run() {
+        movable.forEach(this::spreadOverRacks);
+        var bytes = new ByteBalancer(nodes, movable);
+        int round = 0;
+        while (round < MAX_ROUNDS && (balanceReplicas() || bytes.balance())) {
+            round++;
+        }
+        round = 0;
+        while (round < MAX_ROUNDS && balanceLeaders()) {
+            round++;
+        }
+    }
+
+    private void spreadOverRacks(LayoutPartition partition) {
+        var byLoad =
+                Comparator.comparingInt((LayoutNode node) -> node.replicas(partition.topic()))
+                        .thenComparingInt(LayoutNode::replicas);
+        while (true) {
+            var from =
+                    partition.replicas().stream()
+                            .filter(node -> node.isEligible() && partition.rackNeighbors(node) > 0)
+                            .max(
+                                    Comparator.comparingInt(partition::rackNeighbors)
+                                            .thenComparing(byLoad))
+                            .orElse(null);
+            if (from == null) {
+                return;
+            }
+            var to =
+                    nodes.stream()
+                            .filter(
+                                    node ->
+                                            partition.canReplace(from, node)
+                                                    && partition.rackGain(from, node) > 0)
+                            .min(
+                                    Comparator.comparingInt(partition::rackNeighbors)
+                                            .thenComparing(byLoad))
+                            .orElse(null);
+            if (to == null) {
+                return;
+            }
+            partition.replace(from, to);
+        }
+    }
+
+    private boolean balanceReplicas() {
+        boolean isChanged = false;
+        for (var entry : byTopic.entrySet()) {
+            int topic = entry.getKey();
+            isChanged |=
+                    equalize(
+                            node -> node.replicas(topic),
+                            LayoutNode::replicas,
+                            (from, to) -> transferReplica(entry.getValue(), from, to));
+        }
+        isChanged |=
+                equalize(
+                        LayoutNode::replicas,
+                        LayoutNode::replicas,
+                        (from, to) -> transferReplica(all, from, to));
+        return isChanged;
+    }
+
+    private boolean balanceLeaders() {
+        boolean isChanged = false;
+        for (var entry : byTopic.entrySet()) {
+            int topic = entry.getKey();
+            isChanged |=
+                    equalize(
+                            node -> node.leaders(topic),
+                            LayoutNode::leaders,
+                            (from, to) -> transferLeader(entry.getValue(), from, to));
+        }
+        isChanged |=
+                equalize(
+                        LayoutNode::leaders,
+                        LayoutNode::leaders,
+                        (from, to) -> transferLeader(all, from, to));
+        return isChanged;
+    }
+
+    /// Transfers one unit at a time from the node with the highest count to the one with the
+    /// lowest, until the counts differ by at most one or no transfer is possible.
+    ///
+    /// @param total decides between nodes with equal counts
+    /// @param transfer returns whether it has transferred a unit
+    /// @return whether anything was transferred
+    private boolean equalize(
+            ToIntFunction<LayoutNode> count,
+            ToIntFunction<LayoutNode> total,
+            BiPredicate<LayoutNode, LayoutNode> transfer) {
+        var order =
+                Comparator.comparingInt(count)
+                        .thenComparingInt(total)
+                        .thenComparingInt(LayoutNode::id);
+        var search =
+                new NodePairSearch(
+                        nodes,
+                        order,
+                        (from, to) -> count.applyAsInt(from) - count.applyAsInt(to) > 1);
+        return search.repeat(transfer);
+    }
+
+    private static boolean transferReplica(
+            PartitionScanner scanner, LayoutNode from, LayoutNode to) {
+        // Replicas of this size would equalize the bytes together with the counts.
+        long idealBytes =
+                Math.max(0, from.bytes() - to.bytes())
+                        / Math.max(2, from.replicas() - to.replicas());
+        boolean needsLeader = from.leaders() > to.leaders() + 1;
+        var best =
+                scanner.findBest(
+                        partition ->
+                                from.replicas(partition.topic()) > to.replicas(partition.topic())
+                                        && partition.canReplace(from, to),
+                        Comparator.comparingInt(
+                                        (LayoutPartition partition) ->
+                                                Boolean.compare(
+                                                        partition.isNewOn(to),
+                                                        partition.isNewOn(from)))
+                                .thenComparingLong(
+                                        partition -> Math.abs(partition.sizeBytes() - idealBytes))
+                                .thenComparing(
+                                        partition ->
+                                                partition.replicas().getFirst().equals(from)
+                                                        != needsLeader));
+        best.ifPresent(partition -> partition.replace(from, to));
+        return best.isPresent();
+    }
+
+    private static boolean transferLeader(
+            PartitionScanner scanner, LayoutNode from, LayoutNode to) {
+        var best =
+                scanner.findBest(
+                        partition ->
+                                from.leaders(partition.topic()) > to.leaders(partition.topic())
+                                        && partition.replicas().getFirst().equals(from)
+                                        && partition.isOn(to),
+                        Comparator.comparing(partition -> !partition.isChanged()));
+        best.ifPresent(partition -> partition.prefer(to));
+        return best.isPresent();
+    }
+
+    /// Searches partitions in a circle, starting where the previous search ended. A search compares
+    /// a limited number of matches, so that a plan does not take quadratic time.
+    private static final class PartitionScanner {
+        private static final int MAX_MATCHES = 32;
+
+        private final List<LayoutPartition> partitions;
+        private int position;
+
+        PartitionScanner(List<LayoutPartition> partitions) {
+            this.partitions = partitions;
+        }
+
+        Optional<LayoutPartition> findBest(
+                Predicate<LayoutPartition> filter, Comparator<LayoutPartition> order) {
+            var matches = new ArrayList<LayoutPartition>();
+            for (int i = 0; i < partitions.size() && matches.size() < MAX_MATCHES; i++) {
+                var partition = partitions.get(position);
+                position = (position + 1) % partitions.size();
+                if (filter.test(partition)) {
+                    matches.add(partition);
+                }
+            }
+            return matches.stream().min(order);
+        }
+    }
+}

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.reassignment.core;
+
+import dev.weir.metadata.image.BrokersImage;
+
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.TreeSet;
+
+/// Chooses the voters of the metadata quorum that remain after a decommission. Stateless.
+public final class VoterSuccession {
+    private VoterSuccession() {}
+
+    /// Replaces each leaving voter with a live node that does not vote yet, preferably in a rack
+    /// without a voter. If there is no such node, the quorum shrinks.
+    ///
+    /// All leaving voters are replaced together, so that concurrent decommissions agree on the
+    /// result.
+    ///
+    /// @return the node ids, ascending; empty if no node could vote
+    public static List<Integer> targetVoters(BrokersImage brokers, List<Integer> voters) {
+        var target = new TreeSet<>(voters);
+        target.removeIf(node -> brokers.membership(node).isLeaving());
+        while (target.size() < voters.size()) {
+            var racks =
+                    target.stream()
+                            .flatMap(
+                                    node ->
+                                            brokers
+                                                    .broker(node)
+                                                    .flatMap(broker -> broker.registration().rack())
+                                                    .stream())
+                            .toList();
+            var successor =
+                    brokers.assignable().stream()
+                            .filter(
+                                    broker ->
+                                            !broker.isFenced()
+                                                    && !broker.isShuttingDown()
+                                                    && !target.contains(broker.nodeId()))
+                            .min(
+                                    Comparator.comparingInt(
+                                            broker ->
+                                                    broker.registration()
+                                                            .rack()
+                                                            .map(
+                                                                    rack ->
+                                                                            Collections.frequency(
+                                                                                    racks, rack))
+                                                            .orElse(0)));
+            if (successor.isEmpty()) {
+                break;
+            }
+            target.add(successor.get().nodeId());
+        }
+        return List.copyOf(target);
+    }
+
+    /// Returns a warning if the quorum shrinks.
+    public static List<String> warnings(List<Integer> voters, List<Integer> target) {
+        return target.size() >= voters.size()
+                ? List.of()
+                : List.of(
+                        "the metadata quorum shrinks from %d to %d voters, because no other live node can vote; it then tolerates the failure of %d"
+                                .formatted(
+                                        voters.size(),
+                                        target.size(),
+                                        Math.max(0, target.size() - 1) / 2));
+    }
+}
