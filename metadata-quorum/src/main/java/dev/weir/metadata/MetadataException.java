@@ -8,7 +8,10 @@ package dev.weir.metadata;
 /// [IllegalStateException]. An invariant violation, or any subtype that concerns the log's content,
 /// halts the node, because a diverging replica is worse than a missing one.
 public abstract sealed class MetadataException extends RuntimeException
-        permits UnknownRecordException, MalformedMetadataException, QuorumException {
+        permits UnknownRecordException,
+                UnsupportedFeatureLevelException,
+                MalformedMetadataException,
+                QuorumException {
 
     /// @param message describes what was found, where, and what was expected
     protected MetadataException(String message) {

@@ -9,6 +9,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 
 import dev.weir.metadata.MalformedMetadataException;
+import dev.weir.metadata.UnsupportedFeatureLevelException;
 import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.BrokerMembershipChanged;
@@ -42,10 +43,7 @@ final class MetadataRecordDecoder {
                     var proto = parse(dev.weir.metadata.v1.ControllerActivated.parser(), body);
                     yield new ControllerActivated(proto.getTerm(), proto.getActivationId());
                 }
-                case FEATURE_LEVEL_SET -> {
-                    var proto = parse(dev.weir.metadata.v1.FeatureLevelSet.parser(), body);
-                    yield new FeatureLevelSet(proto.getFeature(), proto.getLevel());
-                }
+                case FEATURE_LEVEL_SET -> featureLevelSet(body);
                 case TOPIC_CREATED -> {
                     var proto = parse(dev.weir.metadata.v1.TopicCreated.parser(), body);
                     yield new TopicCreated(id(proto.getTopicId()), proto.getName());
@@ -112,6 +110,16 @@ final class MetadataRecordDecoder {
         } catch (IllegalArgumentException | ArithmeticException e) {
             throw new MalformedMetadataException(type + ": " + e.getMessage(), e);
         }
+    }
+
+    private static FeatureLevelSet featureLevelSet(ByteString body) {
+        var proto = parse(dev.weir.metadata.v1.FeatureLevelSet.parser(), body);
+        if (proto.getFeature().equals(FeatureLevelSet.WEIR_VERSION)
+                && proto.getLevel() > FeatureLevelSet.MAX_WEIR_VERSION_LEVEL) {
+            throw new UnsupportedFeatureLevelException(
+                    proto.getLevel(), FeatureLevelSet.MAX_WEIR_VERSION_LEVEL);
+        }
+        return new FeatureLevelSet(proto.getFeature(), proto.getLevel());
     }
 
     private static ReplicaDirectoryChanged replicaDirectoryChanged(ByteString body) {

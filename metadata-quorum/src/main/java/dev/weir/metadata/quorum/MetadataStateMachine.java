@@ -2,6 +2,7 @@
 package dev.weir.metadata.quorum;
 
 import dev.weir.metadata.HaltCallback;
+import dev.weir.metadata.UnsupportedFeatureLevelException;
 import dev.weir.metadata.log.MetadataLogListener;
 
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -107,11 +108,20 @@ final class MetadataStateMachine extends BaseStateMachine {
         try {
             load();
         } catch (IOException | RuntimeException e) {
-            halt.halt("cannot load the metadata snapshot that the leader sent", e);
+            haltOn(e, "cannot load the metadata snapshot that the leader sent");
             throw e;
         }
         getLifeCycle().transition(LifeCycle.State.STARTING);
         getLifeCycle().transition(LifeCycle.State.RUNNING);
+    }
+
+    /// An outdated binary is an operator's mistake, so it is reported without a stack trace.
+    private void haltOn(Throwable failure, String reason) {
+        if (failure instanceof UnsupportedFeatureLevelException) {
+            halt.halt(String.valueOf(failure.getMessage()), null);
+        } else {
+            halt.halt(reason, failure);
+        }
     }
 
     private void load() throws IOException {
@@ -166,7 +176,7 @@ final class MetadataStateMachine extends BaseStateMachine {
                 case SKIPPED -> CompletableFuture.completedFuture(Message.valueOf(SKIPPED));
             };
         } catch (RuntimeException | Error e) {
-            halt.halt("cannot apply metadata at offset " + entry.getIndex(), e);
+            haltOn(e, "cannot apply metadata at offset " + entry.getIndex());
             throw e;
         }
     }

@@ -38,9 +38,18 @@ final class AlterTopicDecider {
         if (error.isPresent()) {
             return ControllerDecision.reject(Code.INVALID_CONFIG, error.get());
         }
+        var replicationFactor = topic.partitions().getFirst().finalReplicas().size();
         List<PartitionState> added = List.of();
-        if (total > count) {
-            var replicationFactor = topic.partitions().getFirst().finalReplicas().size();
+        if (!command.replicaAssignment().isEmpty()) {
+            var assignment = new ExplicitAssignment(command.replicaAssignment(), count);
+            var rejection =
+                    assignment.validate(
+                            total - count, replicationFactor, context.image().brokers());
+            if (rejection.isPresent()) {
+                return rejection.get();
+            }
+            added = assignment.place(context);
+        } else if (total > count) {
             var brokers = context.usableBrokers();
             if (replicationFactor > brokers.size()
                     || !DecisionContext.isActive(brokers.getFirst())) {
@@ -51,9 +60,9 @@ final class AlterTopicDecider {
             added =
                     CreateTopicDecider.placeAll(
                             placer, total - count, replicationFactor, context.settings());
-            if (added.isEmpty()) {
-                return CreateTopicDecider.rejectLimitExceeded(context.settings());
-            }
+        }
+        if (total > count && added.isEmpty()) {
+            return CreateTopicDecider.rejectLimitExceeded(context.settings());
         }
         var records =
                 new ArrayList<MetadataRecord>(

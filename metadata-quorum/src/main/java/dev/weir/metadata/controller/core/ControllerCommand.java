@@ -89,6 +89,9 @@ public sealed interface ControllerCommand {
     ///   anything
     /// @param isInternal whether Weir itself issued the command, which permits the names of
     ///   internal topics
+    /// @param replicaAssignment the node ids of each partition's replicas, with the preferred
+    ///   leader first; empty to let the controller place them. The counts must be empty or match
+    ///   it.
     record CreateTopic(
             UUID topicId,
             String name,
@@ -96,8 +99,30 @@ public sealed interface ControllerCommand {
             OptionalInt replicationFactor,
             SortedMap<String, String> configs,
             boolean validateOnly,
-            boolean isInternal)
-            implements ControllerCommand {}
+            boolean isInternal,
+            List<List<Integer>> replicaAssignment)
+            implements ControllerCommand {
+
+        /// Creates a command that lets the controller place the replicas.
+        public CreateTopic(
+                UUID topicId,
+                String name,
+                OptionalInt partitions,
+                OptionalInt replicationFactor,
+                SortedMap<String, String> configs,
+                boolean validateOnly,
+                boolean isInternal) {
+            this(
+                    topicId,
+                    name,
+                    partitions,
+                    replicationFactor,
+                    configs,
+                    validateOnly,
+                    isInternal,
+                    List.of());
+        }
+    }
 
     /// Deletes a topic. The result is [CommandResult.TopicRemoved].
     record DeleteTopic(TopicRef topic) implements ControllerCommand {}
@@ -111,12 +136,25 @@ public sealed interface ControllerCommand {
     /// @param changes the new values by key; an empty value removes the topic-level override
     /// @param validateOnly whether to validate the command and return its result without changing
     ///   anything
+    /// @param replicaAssignment the node ids of each added partition's replicas, with the preferred
+    ///   leader first; empty to let the controller place them
     record AlterTopic(
             TopicRef topic,
             OptionalInt totalPartitions,
             SortedMap<String, Optional<String>> changes,
-            boolean validateOnly)
-            implements ControllerCommand {}
+            boolean validateOnly,
+            List<List<Integer>> replicaAssignment)
+            implements ControllerCommand {
+
+        /// Creates a command that lets the controller place any new replicas.
+        public AlterTopic(
+                TopicRef topic,
+                OptionalInt totalPartitions,
+                SortedMap<String, Optional<String>> changes,
+                boolean validateOnly) {
+            this(topic, totalPartitions, changes, validateOnly, List.of());
+        }
+    }
 
     /// Atomically changes dynamic configuration. The result is [CommandResult.Done].
     ///

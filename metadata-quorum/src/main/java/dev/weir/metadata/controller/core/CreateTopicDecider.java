@@ -38,7 +38,13 @@ final class CreateTopicDecider {
                     : ControllerDecision.reject(
                             Code.TOPIC_EXISTS, "topic '" + command.name() + "' already exists");
         }
-        var partitions = command.partitions().orElse(context.settings().defaultPartitions());
+        var assignment = command.replicaAssignment();
+        var partitions =
+                command.partitions()
+                        .orElse(
+                                assignment.isEmpty()
+                                        ? context.settings().defaultPartitions()
+                                        : assignment.size());
         if (partitions < 1) {
             return ControllerDecision.reject(
                     Code.INVALID_PARTITIONS,
@@ -48,7 +54,19 @@ final class CreateTopicDecider {
         if (configError.isPresent()) {
             return ControllerDecision.reject(Code.INVALID_CONFIG, configError.get());
         }
-        return place(command, partitions, context);
+        return assignment.isEmpty()
+                ? place(command, partitions, context)
+                : assign(command, partitions, context);
+    }
+
+    private static ControllerDecision assign(
+            CreateTopic command, int partitions, DecisionContext context) {
+        var assignment = new ExplicitAssignment(command.replicaAssignment(), 0);
+        int replicationFactor =
+                command.replicationFactor().orElse(command.replicaAssignment().getFirst().size());
+        return assignment
+                .validate(partitions, replicationFactor, context.image().brokers())
+                .orElseGet(() -> create(command, assignment.place(context), context));
     }
 
     private static ControllerDecision place(
@@ -67,7 +85,15 @@ final class CreateTopicDecider {
             return rejectReplicationFactor("replication factor " + replicationFactor, brokers);
         }
         var placer = new ReplicaPlacer(context.image(), brokers);
-        var states = placeAll(placer, partitions, replicationFactor, context.settings());
+        return create(
+                command,
+                placeAll(placer, partitions, replicationFactor, context.settings()),
+                context);
+    }
+
+    /// @param states the new partitions; empty if they would exceed a limit
+    private static ControllerDecision create(
+            CreateTopic command, List<PartitionState> states, DecisionContext context) {
         if (states.isEmpty()) {
             return rejectLimitExceeded(context.settings());
         }

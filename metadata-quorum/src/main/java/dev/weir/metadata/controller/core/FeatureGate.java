@@ -23,4 +23,24 @@ public final class FeatureGate {
                                 "%s needs feature level %d, but the cluster is at level %d; upgrade all nodes and run 'weir cluster upgrade --finalize'"
                                         .formatted(feature, level, image.featureLevel())));
     }
+
+    /// Returns a rejection if a registered broker, running or down, does not support `level`.
+    public static Optional<CommandRejection> requireSupport(ClusterImage image, int level) {
+        var outdated =
+                image.brokers().all().stream()
+                        .filter(broker -> broker.registration().weirVersionMax() < level)
+                        .map(
+                                broker ->
+                                        "node "
+                                                + broker.nodeId()
+                                                + (broker.isFenced() ? " (down)" : ""))
+                        .toList();
+        return outdated.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        new CommandRejection(
+                                CommandRejection.Code.UPGRADE_INCOMPLETE,
+                                "feature level %d is not supported by %s; start every node with the new version first"
+                                        .formatted(level, String.join(", ", outdated))));
+    }
 }

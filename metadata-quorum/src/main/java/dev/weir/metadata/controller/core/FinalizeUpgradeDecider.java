@@ -30,20 +30,9 @@ final class FinalizeUpgradeDecider {
                                     image.featureLevel(),
                                     FeatureLevelSet.MAX_WEIR_VERSION_LEVEL));
         }
-        var outdated =
-                image.brokers().all().stream()
-                        .filter(broker -> broker.registration().weirVersionMax() < level)
-                        .map(
-                                broker ->
-                                        "node "
-                                                + broker.nodeId()
-                                                + (broker.isFenced() ? " (down)" : ""))
-                        .toList();
-        if (!outdated.isEmpty()) {
-            return ControllerDecision.reject(
-                    Code.UPGRADE_INCOMPLETE,
-                    "feature level %d is not supported by %s; start every node with the new version first"
-                            .formatted(level, String.join(", ", outdated)));
+        var unsupported = FeatureGate.requireSupport(image, level);
+        if (unsupported.isPresent()) {
+            return new ControllerDecision.Reject(unsupported.get());
         }
         var records = new ArrayList<MetadataRecord>();
         records.add(new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, level));

@@ -74,12 +74,12 @@ final class RegisterBrokerDecider {
         if (level < command.weirVersionMin() || level > command.weirVersionMax()) {
             return ControllerDecision.reject(
                     Code.UNSUPPORTED_VERSION,
-                    "the cluster's weir.version is "
-                            + level
-                            + ", but this build supports only "
-                            + command.weirVersionMin()
-                            + " to "
-                            + command.weirVersionMax());
+                    "the cluster is at feature level %d, but this version of Weir supports only levels %d to %d; install a version that supports level %d"
+                            .formatted(
+                                    level,
+                                    command.weirVersionMin(),
+                                    command.weirVersionMax(),
+                                    level));
         }
         var decommissioned =
                 MembershipDecider.rejectIfDecommissioned(command, context.image().brokers());

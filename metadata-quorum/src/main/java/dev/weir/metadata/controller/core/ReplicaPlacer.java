@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -74,11 +75,20 @@ final class ReplicaPlacer {
                 .sorted(leastLoaded(topicReplicas, replicas))
                 .limit(replicationFactor - chosen.size())
                 .forEach(chosen::add);
-        var nodes = chosen.stream().map(BrokerState::nodeId).toList();
+        return placeOn(chosen);
+    }
+
+    /// Places one partition on the given brokers and returns its initial state. The active brokers
+    /// form the ISR and the first of them leads, so there must be one.
+    PartitionState placeOn(List<BrokerState> chosen) {
+        var isr =
+                chosen.stream().filter(DecisionContext::isActive).map(BrokerState::nodeId).toList();
         var state =
                 PartitionState.builder(
-                                nodes, chosen.stream().map(this::leastUsedDirectory).toList())
-                        .isr(nodes.subList(0, Math.min(active.size(), nodes.size())))
+                                chosen.stream().map(BrokerState::nodeId).toList(),
+                                chosen.stream().map(this::leastUsedDirectory).toList())
+                        .isr(isr)
+                        .leader(OptionalInt.of(isr.getFirst()))
                         .build();
         count(state);
         count(state, topicReplicas, topicLeaderships);

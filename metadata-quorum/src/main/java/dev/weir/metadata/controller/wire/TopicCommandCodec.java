@@ -12,6 +12,7 @@ import dev.weir.metadata.controller.core.ControllerCommand.ConfigTarget;
 import dev.weir.metadata.v1.AlterConfigs;
 import dev.weir.metadata.v1.AlterReassignments;
 import dev.weir.metadata.v1.AlterTopic;
+import dev.weir.metadata.v1.AssignedReplicas;
 import dev.weir.metadata.v1.ConfigChange;
 import dev.weir.metadata.v1.CreateTopic;
 import dev.weir.metadata.v1.ReportFileConfigs;
@@ -36,7 +37,8 @@ final class TopicCommandCodec {
                         .setName(command.name())
                         .putAllConfigs(command.configs())
                         .setValidateOnly(command.validateOnly())
-                        .setInternal(command.isInternal());
+                        .setInternal(command.isInternal())
+                        .addAllReplicaAssignment(encodeAssignment(command.replicaAssignment()));
         command.partitions().ifPresent(message::setPartitions);
         command.replicationFactor().ifPresent(message::setReplicationFactor);
         return message.build();
@@ -50,7 +52,8 @@ final class TopicCommandCodec {
                 optional(message.hasReplicationFactor(), message.getReplicationFactor()),
                 new TreeMap<>(message.getConfigsMap()),
                 message.getValidateOnly(),
-                message.getInternal());
+                message.getInternal(),
+                decodeAssignment(message.getReplicaAssignmentList()));
     }
 
     static TopicRef topic(ControllerCommand.TopicRef topic) {
@@ -76,6 +79,7 @@ final class TopicCommandCodec {
         var message =
                 AlterTopic.newBuilder()
                         .setTopic(topic(command.topic()))
+                        .addAllReplicaAssignment(encodeAssignment(command.replicaAssignment()))
                         .addAllChanges(changes(command.changes()))
                         .setValidateOnly(command.validateOnly());
         command.totalPartitions().ifPresent(message::setTotalPartitions);
@@ -87,7 +91,18 @@ final class TopicCommandCodec {
                 topic(message.getTopic()),
                 optional(message.hasTotalPartitions(), message.getTotalPartitions()),
                 changes(message.getChangesList()),
-                message.getValidateOnly());
+                message.getValidateOnly(),
+                decodeAssignment(message.getReplicaAssignmentList()));
+    }
+
+    private static List<AssignedReplicas> encodeAssignment(List<List<Integer>> assignment) {
+        return assignment.stream()
+                .map(nodes -> AssignedReplicas.newBuilder().addAllNodeIds(nodes).build())
+                .toList();
+    }
+
+    private static List<List<Integer>> decodeAssignment(List<AssignedReplicas> assignment) {
+        return assignment.stream().map(replicas -> List.copyOf(replicas.getNodeIdsList())).toList();
     }
 
     static AlterConfigs configs(ControllerCommand.AlterConfigs command) {
