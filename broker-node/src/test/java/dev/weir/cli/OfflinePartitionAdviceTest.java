@@ -73,6 +73,8 @@ class OfflinePartitionAdviceTest {
                 elr,
                 recovering,
                 OptionalLong.empty(),
-                OptionalLong.empty());
+                OptionalLong.empty(),
+                List.of(),
+                List.of());
     }
 }

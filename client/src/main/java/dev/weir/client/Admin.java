@@ -17,6 +17,7 @@ import dev.weir.api.v1.DeleteTopicRequest;
 import dev.weir.api.v1.DescribeClusterRequest;
 import dev.weir.api.v1.DescribeConfigsRequest;
 import dev.weir.api.v1.DescribeGroupRequest;
+import dev.weir.api.v1.DescribeNodesRequest;
 import dev.weir.api.v1.DescribeQuorumRequest;
 import dev.weir.api.v1.DescribeReplicasRequest;
 import dev.weir.api.v1.DescribeTopicRequest;
@@ -32,6 +33,7 @@ import dev.weir.api.v1.ExplainRecordRequest;
 import dev.weir.api.v1.ExplainRecordResponse;
 import dev.weir.api.v1.ExplainServiceGrpc;
 import dev.weir.api.v1.ExplainServiceGrpc.ExplainServiceBlockingStub;
+import dev.weir.api.v1.FinalizeUpgradeRequest;
 import dev.weir.api.v1.GetMetadataRequest;
 import dev.weir.api.v1.GetMetadataResponse;
 import dev.weir.api.v1.GetServerInfoRequest;
@@ -44,12 +46,16 @@ import dev.weir.api.v1.ListGroupsRequest;
 import dev.weir.api.v1.ListTopicsRequest;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.MetadataServiceGrpc.MetadataServiceBlockingStub;
+import dev.weir.api.v1.NodeDescription;
 import dev.weir.api.v1.OrphanedPartition;
 import dev.weir.api.v1.PartitionRef;
 import dev.weir.api.v1.RecordsToDelete;
 import dev.weir.api.v1.RemoveBrokerRequest;
 import dev.weir.api.v1.RemoveVoterRequest;
+import dev.weir.api.v1.ReplicaList;
 import dev.weir.api.v1.SalvagePartitionRequest;
+
+import io.grpc.Status;
 
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +63,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -101,9 +108,11 @@ public final class Admin {
                         .setPartitions(topic.numPartitions())
                         .setReplicationFactor(topic.replicationFactor())
                         .putAllConfigs(topic.configs())
+                        .addAllReplicaAssignment(replicaLists(topic.replicaAssignment()))
                         .setValidateOnly(validateOnly)
                         .build();
-        var response = mutate(stub -> stub.createTopic(request));
+        var response =
+                mutate(stub -> supporting(topic.replicaAssignment(), stub).createTopic(request));
         return ProtoConverter.topic(response.getTopic(), response.getMetadataOffset());
     }
 
@@ -139,10 +148,12 @@ public final class Admin {
                         .setPartitions(change.partitions())
                         .putAllSetConfigs(change.setConfigs())
                         .addAllRemoveConfigs(change.removeConfigs())
+                        .addAllReplicaAssignment(replicaLists(change.replicaAssignment()))
                         .setValidateOnly(mode == AlterMode.VALIDATE_ONLY)
                         .setAllowDeletion(mode == AlterMode.ALLOW_DELETION)
                         .build();
-        var response = mutate(stub -> stub.alterTopic(request));
+        var response =
+                mutate(stub -> supporting(change.replicaAssignment(), stub).alterTopic(request));
         return new AlteredTopic(
                 ProtoConverter.topic(response.getTopic(), response.getMetadataOffset()),
                 List.copyOf(response.getWarningsList()),
@@ -302,6 +313,19 @@ public final class Admin {
         return ProtoConverter.cluster(query(stub -> stub.describeCluster(request)));
     }
 
+    /// Like [#describeCluster()], but also adds the live brokers to the addresses that later
+    /// requests fall back to. Call it before a long operation that must outlast the bootstrap node.
+    /// With [LeaderRouting#VIA_BOOTSTRAP], no addresses are added.
+    public ClusterDescription discoverCluster() {
+        var cluster = describeCluster();
+        nodes.onBrokersDiscovered(
+                cluster.brokers().stream()
+                        .filter(broker -> !broker.isFenced())
+                        .map(ClusterDescription.Broker::address)
+                        .toList());
+        return cluster;
+    }
+
     /// Returns the state of the metadata quorum, including its leader and voters.
     public QuorumDescription describeQuorum() {
         return ProtoConverter.quorum(
@@ -379,6 +403,38 @@ public final class Admin {
     public long removeBroker(int nodeId) {
         var request = RemoveBrokerRequest.newBuilder().setNodeId(nodeId).build();
         return mutate(stub -> stub.removeBroker(request)).getMetadataOffset();
+    }
+
+    /// Returns every registered node with its roles and disk space, and whether it can be stopped
+    /// now.
+    public List<NodeDescription> describeNodes() {
+        return rpc.query(
+                        channel ->
+                                rpc.withAttemptDeadline(
+                                                ClusterStatusServiceGrpc.newBlockingStub(channel))
+                                        .describeNodes(DescribeNodesRequest.getDefaultInstance()))
+                .getNodesList();
+    }
+
+    /// Raises the cluster's feature level after a rolling upgrade. **This cannot be undone:**
+    /// versions that do not support the level no longer start.
+    ///
+    /// @param featureLevel the new level; the current level is accepted and changes nothing
+    /// @param validateOnly whether to validate the change without applying it
+    /// @return the metadata offset of the change
+    /// @throws ClientException.Rejected with `UPGRADE_INCOMPLETE` if a registered node, running or
+    ///   down, does not support the level
+    public long finalizeUpgrade(int featureLevel, boolean validateOnly) {
+        var request =
+                FinalizeUpgradeRequest.newBuilder()
+                        .setFeatureLevel(featureLevel)
+                        .setValidateOnly(validateOnly)
+                        .build();
+        return rpc.mutateIdempotently(
+                        channel ->
+                                rpc.withDeadline(AdminServiceGrpc.newBlockingStub(channel))
+                                        .finalizeUpgrade(request))
+                .getMetadataOffset();
     }
 
     /// Returns the complete cluster metadata as a protocol message.
@@ -593,6 +649,35 @@ public final class Admin {
         return query(stub -> stub.describeTopic(request)).getTopic().getPartitionsList().stream()
                 .map(partition -> new TopicPartition(topic, partition.getPartition()))
                 .toList();
+    }
+
+    private static List<ReplicaList> replicaLists(List<List<Integer>> assignment) {
+        return assignment.stream()
+                .map(nodeIds -> ReplicaList.newBuilder().addAllNodeIds(nodeIds).build())
+                .toList();
+    }
+
+    /// Returns `stub` if its node can honour the assignment. An older node would ignore the field
+    /// and place the replicas elsewhere.
+    private AdminServiceBlockingStub supporting(
+            List<List<Integer>> assignment, AdminServiceBlockingStub stub) {
+        if (assignment.isEmpty()) {
+            return stub;
+        }
+        var info =
+                rpc.withAttemptDeadline(MetadataServiceGrpc.newBlockingStub(stub.getChannel()))
+                        .getServerInfo(GetServerInfoRequest.getDefaultInstance());
+        if (!info.getFeaturesList().contains("replica-assignment")) {
+            throw new ClientException.Rejected(
+                    Status.Code.UNIMPLEMENTED,
+                    "UNSUPPORTED",
+                    "node "
+                            + info.getNodeId()
+                            + " runs a version of Weir that does not support replica assignments",
+                    Map.of(),
+                    Optional.empty());
+        }
+        return stub;
     }
 
     private static PartitionRef partitionRef(TopicPartition partition) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import dev.weir.api.v1.Membership;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -31,6 +33,11 @@ public record ClusterDescription(
     /// @param registration the number of its current registration
     /// @param info the details that the broker reported, or empty if it was not queried or did not
     ///   respond
+    /// @param membership whether it is joining, active or leaving; unspecified if the node that
+    ///   served the request is too old to report it
+    /// @param minFeatureLevel the lowest feature level of the version that it last ran, or 0 if the
+    ///   node that served the request is too old to report it
+    /// @param maxFeatureLevel the highest such level, inclusive, or 0 in the same case
     public record Broker(
             int nodeId,
             String address,
@@ -39,7 +46,10 @@ public record ClusterDescription(
             String incarnation,
             List<String> directoryIds,
             long registration,
-            Optional<NodeInfo> info) {}
+            Optional<NodeInfo> info,
+            Membership membership,
+            int minFeatureLevel,
+            int maxFeatureLevel) {}
 
     /// The version and clock status that a node reports.
     ///

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import java.util.List;
 import java.util.Map;
 
 /// The specification of a topic to create with [Admin].
@@ -10,8 +11,21 @@ import java.util.Map;
 /// @param replicationFactor the number of replicas per partition, or 0 for the default of min(3,
 ///   registered brokers)
 /// @param configs the topic's configuration overrides, by key
+/// @param replicaAssignment the node ids of each partition's replicas, starting with partition 0
+///   and with the preferred leader first; empty to let the cluster place them. Both counts must be
+///   0 or match it.
 public record NewTopic(
-        String name, int numPartitions, int replicationFactor, Map<String, String> configs) {
+        String name,
+        int numPartitions,
+        int replicationFactor,
+        Map<String, String> configs,
+        List<List<Integer>> replicaAssignment) {
+
+    /// Creates a specification that lets the cluster place the replicas.
+    public NewTopic(
+            String name, int numPartitions, int replicationFactor, Map<String, String> configs) {
+        this(name, numPartitions, replicationFactor, configs, List.of());
+    }
 
     /// Returns a specification with the given partition count, the default replication factor and
     /// no configuration overrides.

@@ -183,7 +183,9 @@ final class ProtoConverter {
                         : OptionalLong.empty(),
                 partition.hasHighWatermark()
                         ? OptionalLong.of(partition.getHighWatermark())
-                        : OptionalLong.empty());
+                        : OptionalLong.empty(),
+                List.copyOf(partition.getTargetReplicasList()),
+                List.copyOf(partition.getAddedReplicasList()));
     }
 
     private static ClusterDescription.Broker broker(BrokerDescription broker) {
@@ -195,7 +197,10 @@ final class ProtoConverter {
                 hex(broker.getIncarnation()),
                 broker.getDirectoryIdsList().stream().map(ProtoConverter::hex).toList(),
                 broker.getRegistration(),
-                broker.hasInfo() ? Optional.of(nodeInfo(broker.getInfo())) : Optional.empty());
+                broker.hasInfo() ? Optional.of(nodeInfo(broker.getInfo())) : Optional.empty(),
+                broker.getMembership(),
+                broker.getMinFeatureLevel(),
+                broker.getMaxFeatureLevel());
     }
 
     private static ClusterDescription.NodeInfo nodeInfo(NodeInfo info) {

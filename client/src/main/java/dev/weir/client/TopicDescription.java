@@ -39,6 +39,8 @@ public record TopicDescription(
     ///   respond
     /// @param highWatermark the end of the committed records, exclusive; empty if the leader did
     ///   not respond
+    /// @param targetReplicas the replicas that a reassignment leads to; empty if there is none
+    /// @param addedReplicas the entries of `replicas` that a running reassignment has added
     public record Partition(
             int partition,
             OptionalInt leader,
@@ -50,5 +52,18 @@ public record TopicDescription(
             List<Integer> elr,
             List<Integer> recovering,
             OptionalLong logStartOffset,
-            OptionalLong highWatermark) {}
+            OptionalLong highWatermark,
+            List<Integer> targetReplicas,
+            List<Integer> addedReplicas) {
+
+        /// Returns the replication factor, which a reassignment changes only when it completes.
+        public int replicationFactor() {
+            return replicas.size() - addedReplicas.size();
+        }
+
+        /// Returns whether a reassignment is queued or running.
+        public boolean isReassigning() {
+            return !targetReplicas.isEmpty();
+        }
+    }
 }

@@ -27,7 +27,6 @@ enum AllowedDifference {
                             && d.weirFails(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)),
 
     QUOTAS(d -> d.is(ApiKeys.ALTER_CLIENT_QUOTAS) && d.weirFails(Errors.INVALID_REQUEST)),
-    REPLICA_ASSIGNMENT(AllowedDifference::isReplicaAssignment),
     BROKER_LOGGERS(
             d ->
                     d.is(ApiKeys.LIST_CONFIG_RESOURCES)
@@ -170,16 +169,6 @@ enum AllowedDifference {
 
     String id() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
-    }
-
-    private static boolean isReplicaAssignment(ResponseDifference d) {
-        return d.weirFails(Errors.INVALID_REQUEST)
-                && switch (d.request().api()) {
-                    case CREATE_TOPICS, CREATE_PARTITIONS ->
-                            d.has("assignments", JsonNode::isArray);
-                    case ALTER_PARTITION_REASSIGNMENTS -> d.has("replicas", JsonNode::isArray);
-                    default -> false;
-                };
     }
 
     private static boolean isOtherDefault(ResponseDifference d) {

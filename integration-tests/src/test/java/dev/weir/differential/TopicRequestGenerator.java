@@ -73,14 +73,22 @@ final class TopicRequestGenerator {
             topic.put("name", sequence.name("new"));
         }
         boolean isValidation = choices.percent(40) || name.endsWith("c_d");
-        if (choices.boundary()) {
+        if (choices.percent(20)) {
+            var first = object("partition_index", 0, "broker_ids", replicas());
+            var second =
+                    object(
+                            "partition_index",
+                            choices.usually(1, 0, 2, -1),
+                            "broker_ids",
+                            replicas());
             topic.setAll(
                     object(
-                            "num_partitions", -1,
-                            "replication_factor", -1,
+                            "num_partitions",
+                            choices.usually(-1, 1),
+                            "replication_factor",
+                            choices.usually(-1, 1),
                             "assignments",
-                                    list(object("partition_index", 0, "broker_ids", list(1)))));
-            isValidation = true;
+                            choices.oneOf(list(first), list(first, second), list(second, first))));
         }
         var body =
                 object(
@@ -122,9 +130,9 @@ final class TopicRequestGenerator {
                         "count",
                         choices.usually(count + 1, count, count - 1, 0, -1));
         boolean isValidation = choices.flag();
-        if (choices.boundary()) {
-            entry.set("assignments", choices.oneOf(list(), list(object("broker_ids", list(1)))));
-            isValidation = true;
+        if (choices.percent(30)) {
+            var added = object("broker_ids", replicas());
+            entry.set("assignments", choices.usually(list(added), list(), list(added, added)));
         }
         var body =
                 object(
@@ -220,13 +228,17 @@ final class TopicRequestGenerator {
                         "partition_index",
                         target.partition(),
                         "replicas",
-                        choices.usually(null, list(1), list(), list(9)));
+                        choices.flag() ? null : replicas());
         sequence.exchange(
                 ApiKeys.ALTER_PARTITION_REASSIGNMENTS,
                 object(
                         "timeout_ms", SequenceTopicTracker.TIMEOUT_MS,
                         "allow_replication_factor_change", choices.flag(),
                         "topics", topics.select(target, partition)));
+    }
+
+    private JsonNode replicas() {
+        return choices.usually(list(1), list(), list(9), list(1, 1), list(-1));
     }
 
     private void describeLogDirs() {

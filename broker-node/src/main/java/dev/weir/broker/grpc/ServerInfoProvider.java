@@ -20,7 +20,12 @@ public record ServerInfoProvider(
 
     /// The optional features that are advertised to clients.
     private static final List<String> FEATURES =
-            List.of("idempotent-produce", "structured-records", "time-travel", "watch");
+            List.of(
+                    "idempotent-produce",
+                    "replica-assignment",
+                    "structured-records",
+                    "time-travel",
+                    "watch");
 
     /// Returns a description of the clock anomaly that currently suspends time-based retention, or
     /// an empty string if there is none.

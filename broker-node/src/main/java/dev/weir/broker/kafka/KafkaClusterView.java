@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /// Presents the cluster's brokers and partitions as they are advertised to Kafka clients. Normally
 /// each unfenced node is one broker. In gateway mode, the whole cluster appears as a single broker
@@ -81,6 +82,22 @@ public final class KafkaClusterView {
         return gateway == null ? nodes : nodes.stream().map(this::advertisedId).distinct().toList();
     }
 
+    /// Returns whether a client's list of replicas consists of the gateway's broker, which stands
+    /// for the whole cluster and so leaves the choice of nodes to Weir.
+    public boolean isWholeCluster(List<Integer> replicas) {
+        return gateway != null && replicas.equals(List.of(GATEWAY_ID));
+    }
+
+    /// Returns a partition's replicas as Kafka lists them. During a reassignment, even a queued
+    /// one, these are the target replicas followed by the replicas that will be removed (KIP-455).
+    public static List<Integer> replicas(PartitionState state) {
+        return state.isReassigning()
+                ? Stream.concat(state.targetReplicas().stream(), state.replicas().stream())
+                        .distinct()
+                        .toList()
+                : state.replicas();
+    }
+
     /// Returns the advertised brokers, ordered by id.
     public List<Broker> brokers() {
         if (gateway != null) {
@@ -122,15 +139,16 @@ public final class KafkaClusterView {
         // A leader that is missing from the broker list would make clients refresh their metadata
         // in a loop.
         var leader = state.leader().stream().filter(this::isLive).findFirst();
+        var replicas = replicas(state);
         return new Partition(
                 leader.isPresent() ? Errors.NONE : Errors.LEADER_NOT_AVAILABLE,
                 leader.isPresent() ? advertisedId(leader.getAsInt()) : -1,
                 state.leaderEpoch(),
-                advertisedId(state.replicas()),
+                advertisedId(replicas),
                 advertisedId(state.isr()),
                 // In gateway mode, the single broker is never offline.
                 isGateway()
                         ? List.of()
-                        : state.replicas().stream().filter(replica -> !isLive(replica)).toList());
+                        : replicas.stream().filter(replica -> !isLive(replica)).toList());
     }
 }

@@ -87,7 +87,9 @@ class AdminServicesTest {
     void rejectsInvalidRequestsWithoutCallingController() {
         var caller = TestCallers.ANONYMOUS;
         var internal = new RequestedTopic.ByName("__consumer_offsets");
-        var grown = new TopicAdminService.AlterRequest(OptionalInt.of(5), new TreeMap<>(), false);
+        var grown =
+                new TopicAdminService.AlterRequest(
+                        OptionalInt.of(5), new TreeMap<>(), false, List.of());
 
         assertThat(rejectionReason(() -> services.topics().create(topic("a b", 1), caller)))
                 .isEqualTo(ErrorReason.INVALID_TOPIC_NAME);

@@ -11,6 +11,7 @@ import dev.weir.kafka.KafkaApi;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.GroupListing;
+import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
@@ -28,6 +29,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
@@ -80,6 +82,34 @@ class KafkaGatewayTest {
         for (var rack : List.of("rack-1", "rack-2", "rack-3")) {
             assertThat(KafkaClientTestUtils.firstOffsetRead(bootstrap, "rack-reset", rack, 1_000))
                     .isZero();
+        }
+    }
+
+    @Test
+    void assignmentsAcceptTheGatewayBrokerAndNodeIds() throws Exception {
+        try (var admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
+            var topic =
+                    new org.apache.kafka.clients.admin.NewTopic(
+                            "assigned", Map.of(0, List.of(0), 1, List.of(0)));
+            assertThat(admin.createTopics(List.of(topic)).replicationFactor("assigned").get())
+                    .isEqualTo(3);
+
+            admin.alterPartitionReassignments(
+                            Map.of(
+                                    new TopicPartition("assigned", 0),
+                                            Optional.of(new NewPartitionReassignment(List.of(0))),
+                                    new TopicPartition("assigned", 1),
+                                            Optional.of(
+                                                    new NewPartitionReassignment(
+                                                            List.of(3, 2, 1)))))
+                    .all()
+                    .get();
+            cluster.awaitMetadataSync();
+
+            var partitions = client.admin().describeTopic("assigned").partitions();
+            assertThat(partitions.getFirst().replicas()).containsExactlyInAnyOrder(1, 2, 3);
+            assertThat(partitions.getLast().replicas()).containsExactly(3, 2, 1);
+            assertThat(admin.listPartitionReassignments().reassignments().get()).isEmpty();
         }
     }
 

@@ -13,7 +13,6 @@ import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.ListConfigResourcesOptions;
 import org.apache.kafka.clients.admin.LogDirDescription;
-import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
@@ -29,8 +28,8 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ElectionNotNeededException;
 import org.apache.kafka.common.errors.InvalidPartitionsException;
+import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
-import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.errors.SecurityDisabledException;
@@ -117,9 +116,40 @@ class KafkaTopicsTest {
                 InvalidTopicException.class,
                 "reserved for an internal topic");
         assertRejected(
-                new NewTopic("placed", Map.of(0, List.of(1))),
-                InvalidRequestException.class,
-                "manual replica assignment is not supported");
+                new NewTopic("gap", Map.of(0, List.of(1), 2, List.of(1))),
+                InvalidReplicaAssignmentException.class,
+                "partitions 0 to 1");
+        assertRejected(
+                new NewTopic("there", Map.of(1, List.of(1))),
+                TopicExistsException.class,
+                "already exists");
+        assertRejected(
+                new NewTopic("far", Map.of(0, List.of(9))),
+                InvalidReplicaAssignmentException.class,
+                "no node 9");
+    }
+
+    @Test
+    void createsTopicsAndPartitionsWithExplicitReplicas() throws Exception {
+        create(new NewTopic("placed", Map.of(1, List.of(3, 2, 1), 0, List.of(1, 2, 3))));
+        var third = List.of(List.of(2, 3, 1));
+
+        assertThatThrownBy(
+                        () ->
+                                admin.createPartitions(
+                                                Map.of(
+                                                        "placed",
+                                                        NewPartitions.increaseTo(4, third)))
+                                        .all()
+                                        .get())
+                .hasCauseInstanceOf(InvalidReplicaAssignmentException.class);
+        admin.createPartitions(Map.of("placed", NewPartitions.increaseTo(3, third))).all().get();
+        cluster.awaitMetadataSync();
+
+        assertThat(described("placed").partitions())
+                .extracting(
+                        partition -> partition.replicas().stream().map(node -> node.id()).toList())
+                .containsExactly(List.of(1, 2, 3), List.of(3, 2, 1), List.of(2, 3, 1));
     }
 
     @Test
@@ -311,21 +341,10 @@ class KafkaTopicsTest {
 
     @Test
     void unsupportedFeaturesReturnStandardKafkaResults() throws Exception {
-        create(new NewTopic("stays", 1, (short) 1));
-        var partition = new TopicPartition("stays", 0);
-        var elsewhere = Optional.of(new NewPartitionReassignment(List.of(2)));
-
         assertThat(admin.listTransactions().all().get()).isEmpty();
         assertThat(admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get()).isEmpty();
         assertThatThrownBy(() -> admin.describeAcls(AclBindingFilter.ANY).values().get())
                 .hasCauseInstanceOf(SecurityDisabledException.class);
-        assertThatThrownBy(
-                        () ->
-                                admin.alterPartitionReassignments(Map.of(partition, elsewhere))
-                                        .all()
-                                        .get())
-                .hasCauseInstanceOf(InvalidRequestException.class)
-                .hasMessageContaining("Weir assigns replicas automatically");
     }
 
     private static LogDirDescription onlyDirectory(int node) throws Exception {

@@ -3,6 +3,7 @@ package dev.weir.broker.admin;
 
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ControllerErrors;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
@@ -15,6 +16,7 @@ import dev.weir.metadata.controller.core.CommandResult.LeadersElected;
 import dev.weir.metadata.controller.core.CommandResult.VotersUpdated;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
+import dev.weir.metadata.controller.core.FeatureGate;
 import dev.weir.metadata.record.QuorumVoter;
 
 import java.util.Collection;
@@ -25,7 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /// Handles cluster-level admin requests: adding and removing quorum voters, unregistering brokers,
-/// and electing partition leaders. Stateless.
+/// electing partition leaders, and raising the feature level. Stateless.
 ///
 /// A rejected request throws, or fails its stage with, an [ApiException].
 public final class ClusterAdminService {
@@ -85,6 +87,29 @@ public final class ClusterAdminService {
         access.requireCluster(caller, Operation.ALTER);
         requireNodeId(nodeId);
         return submitter.submit(new ControllerCommand.UnregisterBroker(nodeId), Done.class, caller);
+    }
+
+    /// Raises the cluster's feature level, which cannot be undone. The current level is accepted
+    /// and changes nothing.
+    public CompletionStage<CommittedCommandResult<Done>> finalizeUpgrade(
+            int level, boolean validateOnly, RequestContext caller) {
+        access.requireCluster(caller, Operation.ALTER);
+        var image = metadata.image();
+        if (level < image.featureLevel()) {
+            throw new ApiException(
+                    ApiError.badField(
+                            "feature_level",
+                            "must be at least the current level %d, not %d; the level cannot be lowered"
+                                    .formatted(image.featureLevel(), level)));
+        }
+        // The controller repeats this check, but an outdated controller does not know the command
+        // and could not name the nodes.
+        var unsupported = FeatureGate.requireSupport(image, level);
+        if (unsupported.isPresent()) {
+            throw new ApiException(ControllerErrors.of(unsupported.get()));
+        }
+        return submitter.submit(
+                new ControllerCommand.FinalizeUpgrade(level, validateOnly), Done.class, caller);
     }
 
     /// Triggers leader elections.

@@ -88,7 +88,8 @@ public final class RetentionChangeGuard {
                                         new TopicAdminService.AlterRequest(
                                                 change.partitions(),
                                                 change.configs(),
-                                                validateOnly),
+                                                validateOnly,
+                                                change.replicaAssignment()),
                                         caller));
     }
 

@@ -55,30 +55,48 @@ public final class TopicAdminService {
     ///   `default.replication.factor`
     /// @param configs the topic's overrides of the cluster configuration
     /// @param validateOnly whether to validate the request without creating the topic
+    /// @param replicaAssignment the node ids of each partition's replicas, or empty to let the
+    ///   controller place them. It takes the place of the defaults for both counts.
     public record NewTopic(
             String name,
             OptionalInt partitions,
             OptionalInt replicationFactor,
             Map<String, String> configs,
-            boolean validateOnly) {}
+            boolean validateOnly,
+            List<List<Integer>> replicaAssignment) {
+
+        /// Creates a request that lets the controller place the replicas.
+        public NewTopic(
+                String name,
+                OptionalInt partitions,
+                OptionalInt replicationFactor,
+                Map<String, String> configs,
+                boolean validateOnly) {
+            this(name, partitions, replicationFactor, configs, validateOnly, List.of());
+        }
+    }
 
     public CompletionStage<CommittedCommandResult<TopicCreatedOrAltered>> create(
             NewTopic request, RequestContext caller) {
         access.requireTopic(caller, Operation.CREATE, request.name);
         TopicErrors.requireName(request.name);
-        int partitions = request.partitions.orElseGet(configs::defaultPartitions);
-        limits.requirePartitions(partitions);
+        var assignment = request.replicaAssignment;
+        int partitions =
+                request.partitions.orElse(
+                        assignment.isEmpty() ? configs.defaultPartitions() : assignment.size());
+        limits.requirePartitions(Math.max(partitions, assignment.size()));
         var command =
                 new ControllerCommand.CreateTopic(
                         UUID.randomUUID(),
                         request.name,
                         OptionalInt.of(partitions),
-                        request.replicationFactor.isPresent()
+                        request.replicationFactor.isPresent() || !assignment.isEmpty()
                                 ? request.replicationFactor
                                 : configs.configuredReplicationFactor(),
                         new TreeMap<>(request.configs),
                         request.validateOnly,
-                        false);
+                        false,
+                        assignment);
         return submitter.submit(command, TopicCreatedOrAltered.class, caller);
     }
 
@@ -94,10 +112,13 @@ public final class TopicAdminService {
     /// @param partitions the new partition count, or empty to keep it
     /// @param configs the new values by key; an empty value removes the topic's override
     /// @param validateOnly whether to validate the request without applying it
+    /// @param replicaAssignment the node ids of each added partition's replicas, or empty to let
+    ///   the controller place them
     public record AlterRequest(
             OptionalInt partitions,
             SortedMap<String, Optional<String>> configs,
-            boolean validateOnly) {}
+            boolean validateOnly,
+            List<List<Integer>> replicaAssignment) {}
 
     /// The result of altering a topic.
     ///
@@ -109,7 +130,7 @@ public final class TopicAdminService {
             RequestedTopic key, AlterRequest request, RequestContext caller) {
         var topic = access.resolveTopic(metadata.image(), key, caller, Operation.ALTER);
         int partitions = request.partitions.orElse(0);
-        limits.requirePartitions(partitions);
+        limits.requirePartitions(Math.max(partitions, request.replicaAssignment.size()));
         if (partitions > 0 && TopicNameValidator.isInternal(topic.name())) {
             throw new ApiException(TopicErrors.internal(topic.name()));
         }
@@ -121,7 +142,11 @@ public final class TopicAdminService {
                         : List.<String>of();
         var command =
                 new ControllerCommand.AlterTopic(
-                        byId(topic), request.partitions, request.configs, request.validateOnly);
+                        byId(topic),
+                        request.partitions,
+                        request.configs,
+                        request.validateOnly,
+                        request.replicaAssignment);
         return submitter
                 .submit(command, TopicCreatedOrAltered.class, caller)
                 .thenApply(

@@ -10,6 +10,7 @@ import dev.weir.client.net.TransferProgress;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.mailbox.PeriodicTask;
 import dev.weir.metadata.MetadataException;
+import dev.weir.metadata.UnsupportedFeatureLevelException;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
@@ -75,6 +76,10 @@ final class MetadataFeedClient implements AutoCloseable {
         /// Called once if the quorum was recovered after [#image], which may contain changes that
         /// the recovered metadata lacks. The feed has ended for good (ADR 0032).
         void onQuorumRecovered();
+
+        /// Called once if this build does not support the cluster's feature level. The feed has
+        /// ended for good.
+        void onUnsupportedFeatureLevel(String reason);
     }
 
     private final int nodeId;
@@ -319,6 +324,11 @@ final class MetadataFeedClient implements AutoCloseable {
                     case QUORUM -> onQuorumView(response.getQuorum());
                     case EVENT_NOT_SET -> {}
                 }
+            } catch (UnsupportedFeatureLevelException e) {
+                // Every voter would send the same metadata.
+                isClosed = true;
+                onFeedEnded(this, "unsupported feature level");
+                receiver.onUnsupportedFeatureLevel(String.valueOf(e.getMessage()));
             } catch (MetadataException | IllegalArgumentException e) {
                 LOG.warn("Received an invalid message on the metadata feed from {}", address, e);
                 onFeedEnded(this, "invalid message");

@@ -248,6 +248,11 @@ public final class ObserverMetadataSource implements MetadataSource, AutoCloseab
         }
 
         @Override
+        public void onUnsupportedFeatureLevel(String reason) {
+            halt.halt(reason, null);
+        }
+
+        @Override
         public void onQuorumRecovered() {
             halt.halt(
                     "the metadata quorum was recovered with 'weir recover-quorum', and this process"

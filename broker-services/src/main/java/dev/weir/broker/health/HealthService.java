@@ -7,6 +7,7 @@ import dev.weir.broker.health.core.ClusterHealth;
 import dev.weir.broker.health.core.HealthEvaluator;
 import dev.weir.broker.health.core.QuorumHealth;
 import dev.weir.broker.health.core.SafeToStopResult;
+import dev.weir.broker.health.core.StopRisk;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
@@ -60,6 +61,7 @@ public final class HealthService {
             int leaderships,
             int replicas,
             SafeToStopResult stopAdvice,
+            StopRisk stopRisk,
             Optional<ProcessInfo> process) {}
 
     /// All registered nodes.
@@ -211,6 +213,7 @@ public final class HealthService {
                             leaderships.getOrDefault(id, 0),
                             replicas.getOrDefault(id, 0),
                             SafeToStopResult.of(id, facts),
+                            StopRisk.of(id, facts),
                             Optional.ofNullable(facts.clusterStatus().nodes().get(id))
                                     .map(NodeReport::process)));
         }

@@ -12,6 +12,7 @@ import dev.weir.metadata.controller.core.RecoveredImage;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.image.RecoveryEpoch;
+import dev.weir.metadata.record.FeatureLevelSet;
 
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
@@ -52,6 +53,8 @@ class MetadataFeedClientTest {
     private final Queue<Long> commitIndexes = new ConcurrentLinkedQueue<>();
 
     private volatile ClusterImage ownImage = ClusterImage.EMPTY;
+    private final BlockingQueue<String> halts = new LinkedBlockingQueue<>();
+    private volatile ClusterImage sentImage = ClusterImage.EMPTY;
     private Server voter;
 
     @BeforeEach
@@ -117,6 +120,21 @@ class MetadataFeedClientTest {
         }
     }
 
+    @Test
+    void endsIfTheClusterHasAnUnsupportedFeatureLevel() throws Exception {
+        int level = FeatureLevelSet.MAX_WEIR_VERSION_LEVEL + 1;
+        sentImage =
+                ClusterImage.EMPTY.with(
+                        List.of(new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, level)));
+
+        try (var client = client(this::open)) {
+            client.start();
+
+            assertThat(halts.poll(10, TimeUnit.SECONDS))
+                    .endsWith("install a version that supports level " + level);
+        }
+    }
+
     private MetadataFeedClient client(Function<Endpoint, ManagedChannel> channels) {
         return new MetadataFeedClient(7, VOTER, channels, new FailOnceReceiver());
     }
@@ -139,7 +157,7 @@ class MetadataFeedClientTest {
                 responseObserver.onNext(FeedMetadataResponse.newBuilder().setQuorum(view).build());
                 return;
             }
-            for (var part : MetadataFeedCodec.encodeImage(ClusterImage.EMPTY)) {
+            for (var part : MetadataFeedCodec.encodeImage(sentImage)) {
                 responseObserver.onNext(FeedMetadataResponse.newBuilder().setImage(part).build());
             }
         }
@@ -167,6 +185,11 @@ class MetadataFeedClientTest {
         @Override
         public void onQuorum(QuorumView view) {
             views.add(view);
+        }
+
+        @Override
+        public void onUnsupportedFeatureLevel(String reason) {
+            halts.add(reason);
         }
 
         @Override

@@ -24,12 +24,15 @@ import dev.weir.api.v1.ElectLeadersRequest;
 import dev.weir.api.v1.ElectLeadersResponse;
 import dev.weir.api.v1.ElectedPartition;
 import dev.weir.api.v1.ElectionType;
+import dev.weir.api.v1.FinalizeUpgradeRequest;
+import dev.weir.api.v1.FinalizeUpgradeResponse;
 import dev.weir.api.v1.QuorumVoter;
 import dev.weir.api.v1.RecordsToDelete;
 import dev.weir.api.v1.RemoveBrokerRequest;
 import dev.weir.api.v1.RemoveBrokerResponse;
 import dev.weir.api.v1.RemoveVoterRequest;
 import dev.weir.api.v1.RemoveVoterResponse;
+import dev.weir.api.v1.ReplicaList;
 import dev.weir.api.v1.SalvagePartitionRequest;
 import dev.weir.api.v1.SalvagePartitionResponse;
 import dev.weir.api.v1.StartPosition;
@@ -113,7 +116,8 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                         optionalValue(request.getPartitions()),
                         optionalValue(request.getReplicationFactor()),
                         ConfigMessages.inBaseUnits(request.getConfigsMap()),
-                        request.getValidateOnly());
+                        request.getValidateOnly(),
+                        assignment(request.getReplicaAssignmentList()));
         return adminServices
                 .topics()
                 .create(requested, caller)
@@ -125,6 +129,10 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                                         .setMetadataOffset(created.metadataOffset())
                                         .build(),
                         context.pool());
+    }
+
+    private static List<List<Integer>> assignment(List<ReplicaList> lists) {
+        return lists.stream().map(ReplicaList::getNodeIdsList).toList();
     }
 
     /// Describes the topic from this node's metadata, or from the controller's result if the
@@ -176,7 +184,8 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                 new TopicAdminService.AlterRequest(
                         optionalValue(request.getPartitions()),
                         changes(request.getSetConfigsMap(), request.getRemoveConfigsList()),
-                        request.getValidateOnly());
+                        request.getValidateOnly(),
+                        assignment(request.getReplicaAssignmentList()));
         return deletions
                 .alterTopic(
                         TopicRefs.key(request.getTopic()),
@@ -361,6 +370,26 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                                         changed ->
                                                 AddVoterResponse.newBuilder()
                                                         .addAllVoters(voters(changed))
+                                                        .build()));
+    }
+
+    @Override
+    public void finalizeUpgrade(
+            FinalizeUpgradeRequest request,
+            StreamObserver<FinalizeUpgradeResponse> responseObserver) {
+        calls.execute(
+                responseObserver,
+                caller ->
+                        adminServices
+                                .cluster()
+                                .finalizeUpgrade(
+                                        request.getFeatureLevel(),
+                                        request.getValidateOnly(),
+                                        caller)
+                                .thenApply(
+                                        done ->
+                                                FinalizeUpgradeResponse.newBuilder()
+                                                        .setMetadataOffset(done.metadataOffset())
                                                         .build()));
     }
 

@@ -133,6 +133,8 @@ public final class MetadataImageMessages {
                 .setIncarnation(TopicRefs.bytes(broker.incarnation()))
                 .addAllDirectoryIds(ids(registration.directories()))
                 .setRegistration(registration.registrationNumber())
+                .setMinFeatureLevel(registration.weirVersionMin())
+                .setMaxFeatureLevel(registration.weirVersionMax())
                 .setMembership(membership(image.brokers().membership(broker.nodeId())))
                 .build();
     }

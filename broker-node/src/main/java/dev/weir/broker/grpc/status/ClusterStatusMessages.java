@@ -50,6 +50,9 @@ final class ClusterStatusMessages {
                         .setReplicas(node.replicas())
                         .setSafeToStop(node.stopAdvice().safeToStop())
                         .setStopReason(node.stopAdvice().reason());
+        if (node.stopAdvice().safeToStop()) {
+            message.setStopRisk(node.stopRisk().describe());
+        }
         node.fencedSinceMs().ifPresent(message::setFencedSinceMs);
         node.process()
                 .ifPresent(

@@ -58,6 +58,7 @@ public record AdminHandlerRegistrar(
         registerTopicHandlers(handlers);
         registerConfigHandlers(handlers);
         registerClusterHandlers(handlers);
+        registerReassignmentHandlers(handlers);
         registerUnsupportedHandlers(handlers);
     }
 
@@ -65,7 +66,7 @@ public record AdminHandlerRegistrar(
         handlers.register(
                         KafkaApi.CREATE_TOPICS,
                         CreateTopicsRequestData::new,
-                        new CreateTopicsHandler(adminServices))
+                        new CreateTopicsHandler(adminServices, node))
                 .register(
                         KafkaApi.DELETE_TOPICS,
                         DeleteTopicsRequestData::new,
@@ -148,18 +149,19 @@ public record AdminHandlerRegistrar(
                 .executeAndRespond(call, List.of(request), List::getFirst);
     }
 
-    private void registerUnsupportedHandlers(KafkaHandlerRegistry handlers) {
+    private void registerReassignmentHandlers(KafkaHandlerRegistry handlers) {
         handlers.register(
                         KafkaApi.LIST_PARTITION_REASSIGNMENTS,
                         ListPartitionReassignmentsRequestData::new,
-                        UnsupportedFeatureHandlers::listReassignments)
+                        new ListPartitionReassignmentsHandler(reassignments))
                 .register(
                         KafkaApi.ALTER_PARTITION_REASSIGNMENTS,
                         AlterPartitionReassignmentsRequestData::new,
-                        (request, call) ->
-                                UnsupportedFeatureHandlers.alterReassignments(
-                                        request, call, node.image()))
-                .register(
+                        new AlterPartitionReassignmentsHandler(reassignments, node));
+    }
+
+    private void registerUnsupportedHandlers(KafkaHandlerRegistry handlers) {
+        handlers.register(
                         KafkaApi.LIST_TRANSACTIONS,
                         ListTransactionsRequestData::new,
                         UnsupportedFeatureHandlers::handleTransactions)

@@ -9,18 +9,20 @@ import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.security.RequestedTopic;
 
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
+import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsAssignment;
 import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
 import org.apache.kafka.common.message.CreatePartitionsResponseData;
 import org.apache.kafka.common.message.CreatePartitionsResponseData.CreatePartitionsTopicResult;
 import org.apache.kafka.common.protocol.Errors;
 
+import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/// Handles Kafka's CreatePartitions request, which increases the partition count of topics. Manual
-/// replica assignments are rejected.
+/// Handles Kafka's CreatePartitions request, which increases the partition count of topics.
 public final class CreatePartitionsHandler implements KafkaApiHandler<CreatePartitionsRequestData> {
 
     private final TopicAdminService topics;
@@ -52,13 +54,6 @@ public final class CreatePartitionsHandler implements KafkaApiHandler<CreatePart
                     topic,
                     KafkaAdminError.invalid("the topic appears more than once in the request"));
         }
-        if (topic.assignments() != null) {
-            return reject(
-                    topic,
-                    KafkaAdminError.invalid(
-                            "manual replica assignment is not supported; specify only the number of"
-                                    + " partitions"));
-        }
         if (topic.count() < 1 && node.image().topics().topic(topic.name()).isPresent()) {
             return reject(
                     topic,
@@ -66,26 +61,53 @@ public final class CreatePartitionsHandler implements KafkaApiHandler<CreatePart
                             Errors.INVALID_PARTITIONS,
                             "the partition count must be at least 1, not " + topic.count()));
         }
-        boolean isSame =
+        var assignment =
+                topic.assignments() == null
+                        ? List.<List<Integer>>of()
+                        : topic.assignments().stream()
+                                .map(CreatePartitionsAssignment::brokerIds)
+                                .toList();
+        // The service reports an unknown topic or a lower count first, as Kafka does.
+        var error =
                 node.image()
                         .topics()
                         .topic(topic.name())
-                        .filter(found -> found.partitions().size() == topic.count())
-                        .isPresent();
+                        .flatMap(found -> findCountError(topic, found.partitions().size()));
         var requested =
                 new AlterRequest(
-                        OptionalInt.of(topic.count()), new TreeMap<>(), request.validateOnly());
+                        OptionalInt.of(topic.count()),
+                        new TreeMap<>(),
+                        request.validateOnly() || error.isPresent(),
+                        error.isPresent() || assignment.stream().allMatch(node::isWholeCluster)
+                                ? List.of()
+                                : assignment);
         return topics.alter(
                         new RequestedTopic.ByName(topic.name()),
                         requested,
                         AdminBatch.caller(call, request.timeoutMs()))
                 .thenApply(
                         _ ->
-                                isSame
-                                        ? errorResult(topic, alreadyHasCount(topic))
+                                error.isPresent()
+                                        ? errorResult(topic, error.get())
                                         : new CreatePartitionsTopicResult()
                                                 .setName(topic.name())
                                                 .setErrorMessage(null));
+    }
+
+    /// Returns the error for a request that the service accepts, but Kafka does not.
+    private static Optional<KafkaAdminError> findCountError(
+            CreatePartitionsTopic topic, int currentCount) {
+        int added = topic.count() - currentCount;
+        if (added == 0) {
+            return Optional.of(alreadyHasCount(topic));
+        }
+        return topic.assignments() == null || topic.assignments().size() == added
+                ? Optional.empty()
+                : Optional.of(
+                        new KafkaAdminError(
+                                Errors.INVALID_REPLICA_ASSIGNMENT,
+                                "the replica assignment lists %d partition(s), but %d would be added"
+                                        .formatted(topic.assignments().size(), added)));
     }
 
     /// Returns the error for an unchanged count. Applications rely on it to detect that another

@@ -6,6 +6,7 @@ import dev.weir.broker.admin.CommittedCommandResult;
 import dev.weir.broker.admin.TopicAdminService.NewTopic;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.metadata.controller.core.CommandResult.TopicCreatedOrAltered;
 
@@ -18,12 +19,14 @@ import org.apache.kafka.common.protocol.Errors;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
 
-/// Handles Kafka's CreateTopics request. Manual replica assignments are rejected.
+/// Handles Kafka's CreateTopics request.
 public final class CreateTopicsHandler implements KafkaApiHandler<CreateTopicsRequestData> {
 
     /// The partition count or replication factor that requests the cluster's default.
@@ -32,8 +35,10 @@ public final class CreateTopicsHandler implements KafkaApiHandler<CreateTopicsRe
     private static final String METADATA_TOPIC = "__cluster_metadata";
 
     private final AdminServices adminServices;
+    private final KafkaClusterView node;
 
-    public CreateTopicsHandler(AdminServices adminServices) {
+    public CreateTopicsHandler(AdminServices adminServices, KafkaClusterView node) {
+        this.node = node;
         this.adminServices = adminServices;
     }
 
@@ -63,12 +68,6 @@ public final class CreateTopicsHandler implements KafkaApiHandler<CreateTopicsRe
             return reject(
                     topic, "the name " + METADATA_TOPIC + " is reserved for the metadata log");
         }
-        if (!topic.assignments().isEmpty()) {
-            return reject(
-                    topic,
-                    "manual replica assignment is not supported; specify the number of partitions"
-                            + " and the replication factor instead");
-        }
         var configs = new TreeMap<String, String>();
         for (var config : topic.configs()) {
             if (config.value() == null) {
@@ -80,17 +79,59 @@ public final class CreateTopicsHandler implements KafkaApiHandler<CreateTopicsRe
             }
             configs.put(config.name(), KafkaConfigType.canonical(config.name(), config.value()));
         }
-        var requested =
-                new NewTopic(
-                        topic.name(),
-                        optionalValue(topic.numPartitions()),
-                        optionalValue(topic.replicationFactor()),
-                        configs,
-                        request.validateOnly());
+        var caller = AdminBatch.caller(call, request.timeoutMs());
+        var malformed = findAssignmentError(topic);
+        if (malformed.isPresent()) {
+            // Kafka reports an invalid or existing name and an invalid configuration first.
+            var probe =
+                    new NewTopic(topic.name(), OptionalInt.of(1), OptionalInt.of(1), configs, true);
+            return adminServices
+                    .topics()
+                    .create(probe, caller)
+                    .thenApply(_ -> errorResult(topic, malformed.get()));
+        }
         return adminServices
                 .topics()
-                .create(requested, AdminBatch.caller(call, request.timeoutMs()))
+                .create(newTopic(topic, configs, request.validateOnly()), caller)
                 .thenApply(created -> result(created, configs));
+    }
+
+    /// Checks the parts of an assignment that exist only in Kafka's request format.
+    private static Optional<KafkaAdminError> findAssignmentError(CreatableTopic topic) {
+        var assignments = topic.assignments();
+        if (assignments.isEmpty()) {
+            return Optional.empty();
+        }
+        if (topic.numPartitions() != USE_DEFAULT || topic.replicationFactor() != USE_DEFAULT) {
+            return Optional.of(
+                    KafkaAdminError.invalid(
+                            "with a replica assignment, the number of partitions and the"
+                                    + " replication factor must be -1"));
+        }
+        return IntStream.range(0, assignments.size()).allMatch(i -> assignments.find(i) != null)
+                ? Optional.empty()
+                : Optional.of(
+                        new KafkaAdminError(
+                                Errors.INVALID_REPLICA_ASSIGNMENT,
+                                "the replica assignment must list each of the partitions 0 to %d once"
+                                        .formatted(assignments.size() - 1)));
+    }
+
+    private NewTopic newTopic(
+            CreatableTopic topic, Map<String, String> configs, boolean validateOnly) {
+        var assignment =
+                IntStream.range(0, topic.assignments().size())
+                        .mapToObj(i -> topic.assignments().find(i).brokerIds())
+                        .toList();
+        return new NewTopic(
+                topic.name(),
+                assignment.isEmpty()
+                        ? optionalValue(topic.numPartitions())
+                        : OptionalInt.of(assignment.size()),
+                optionalValue(topic.replicationFactor()),
+                configs,
+                validateOnly,
+                assignment.stream().allMatch(node::isWholeCluster) ? List.of() : assignment);
     }
 
     private static OptionalInt optionalValue(int requested) {

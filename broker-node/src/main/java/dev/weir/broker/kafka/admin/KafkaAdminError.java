@@ -54,6 +54,13 @@ record KafkaAdminError(Errors error, String message) {
         return error.code();
     }
 
+    /// Returns this error for a request that needs a permission on the cluster instead of a topic.
+    KafkaAdminError asClusterError() {
+        return error == Errors.TOPIC_AUTHORIZATION_FAILED
+                ? new KafkaAdminError(Errors.CLUSTER_AUTHORIZATION_FAILED, message)
+                : this;
+    }
+
     /// Returns this error for a request that only looks topics up, for which an invalid name is
     /// simply unknown.
     KafkaAdminError asLookup() {

@@ -2,14 +2,9 @@
 package dev.weir.broker.kafka.admin;
 
 import dev.weir.broker.kafka.KafkaCall;
-import dev.weir.metadata.image.ClusterImage;
 
 import org.apache.kafka.common.message.AlterClientQuotasRequestData;
 import org.apache.kafka.common.message.AlterClientQuotasResponseData;
-import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
-import org.apache.kafka.common.message.AlterPartitionReassignmentsResponseData;
-import org.apache.kafka.common.message.AlterPartitionReassignmentsResponseData.ReassignablePartitionResponse;
-import org.apache.kafka.common.message.AlterPartitionReassignmentsResponseData.ReassignableTopicResponse;
 import org.apache.kafka.common.message.DescribeAclsRequestData;
 import org.apache.kafka.common.message.DescribeAclsResponseData;
 import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
@@ -17,8 +12,6 @@ import org.apache.kafka.common.message.DescribeClientQuotasResponseData;
 import org.apache.kafka.common.message.DescribeTransactionsRequestData;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData.TransactionState;
-import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData;
-import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
 import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.message.ListTransactionsResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -26,15 +19,12 @@ import org.apache.kafka.common.protocol.Errors;
 import java.util.List;
 import java.util.Set;
 
-/// Handles Kafka admin APIs for features that Weir does not support, such as manual partition
-/// reassignment, transactions and quotas. Stateless.
+/// Handles Kafka admin APIs for features that Weir does not support, such as transactions and
+/// quotas. Stateless.
 ///
 /// Many tools call these APIs routinely and continue to work if they get a well-formed empty result
 /// or error.
 final class UnsupportedFeatureHandlers {
-
-    private static final String REASSIGNMENT_MESSAGE =
-            "manual partition reassignment is not supported; Weir assigns replicas automatically";
 
     private static final Set<String> TRANSACTION_STATES =
             Set.of(
@@ -48,51 +38,6 @@ final class UnsupportedFeatureHandlers {
                     "PrepareEpochFence");
 
     private UnsupportedFeatureHandlers() {}
-
-    static void listReassignments(ListPartitionReassignmentsRequestData request, KafkaCall call) {
-        call.respond(new ListPartitionReassignmentsResponseData().setErrorMessage(null));
-    }
-
-    /// Rejects every reassignment. A cancellation gets `NO_REASSIGNMENT_IN_PROGRESS`.
-    static void alterReassignments(
-            AlterPartitionReassignmentsRequestData request, KafkaCall call, ClusterImage image) {
-        var response = new AlterPartitionReassignmentsResponseData().setErrorMessage(null);
-        for (var topic : request.topics()) {
-            response.setAllowReplicationFactorChange(request.allowReplicationFactorChange());
-            int count =
-                    image.topics()
-                            .topic(topic.name())
-                            .map(found -> found.partitions().size())
-                            .orElse(0);
-            var partitions =
-                    topic.partitions().stream()
-                            .map(each -> reassignmentResponse(each, count))
-                            .toList();
-            response.responses()
-                    .add(
-                            new ReassignableTopicResponse()
-                                    .setName(topic.name())
-                                    .setPartitions(partitions));
-        }
-        call.respond(response);
-    }
-
-    private static ReassignablePartitionResponse reassignmentResponse(
-            AlterPartitionReassignmentsRequestData.ReassignablePartition requested,
-            int partitionCount) {
-        var error =
-                requested.replicas() == null
-                        ? Errors.NO_REASSIGNMENT_IN_PROGRESS
-                        : Errors.INVALID_REQUEST;
-        if (requested.partitionIndex() < 0 || requested.partitionIndex() >= partitionCount) {
-            error = Errors.UNKNOWN_TOPIC_OR_PARTITION;
-        }
-        return new ReassignablePartitionResponse()
-                .setPartitionIndex(requested.partitionIndex())
-                .setErrorCode(error.code())
-                .setErrorMessage(
-                        error == Errors.INVALID_REQUEST ? REASSIGNMENT_MESSAGE : error.message());
-    }
 
     static void handleTransactions(ListTransactionsRequestData request, KafkaCall call) {
         var unknown =
