@@ -200,8 +200,13 @@ abstract class ClientCommand implements Callable<Integer> {
             }
             return "there is no topic %s: %s".formatted(topic, missingTopicHint(topic));
         }
+        if (e.reason().equals("UNIMPLEMENTED")) {
+            return "the node runs an older version of Weir that does not support this command:"
+                    + " upgrade all nodes first; 'weir cluster upgrade' shows their versions";
+        }
         var remedy =
                 switch (e.reason()) {
+                    case "UNSUPPORTED" -> ": 'weir cluster upgrade' shows the version of each node";
                     case "TOPIC_EXISTS" -> ": choose another name, or use the existing topic";
                     case "UNKNOWN_VOTER" -> ": 'weir cluster quorum' lists the voters";
                     case "UNKNOWN_BROKER" -> ": 'weir cluster describe' lists the nodes";

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import dev.weir.api.v1.Membership;
 import dev.weir.api.v1.WatchMetadataResponse;
 import dev.weir.client.ClusterDescription;
 import dev.weir.client.QuorumDescription;
@@ -36,6 +37,7 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
         return List.of(
                 new Subcommand("describe", Describe::new),
                 new Subcommand("health", HealthCommand::new),
+                new Subcommand("upgrade", UpgradeCommand::new),
                 new Subcommand("config", ClusterConfigCommand::new),
                 new Subcommand("quorum", Quorum::new),
                 new Subcommand("metadata", Metadata::new),
@@ -43,7 +45,11 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
                 new Subcommand("add-voter", ClusterAdminCommands.AddVoter::new),
                 new Subcommand("remove-voter", ClusterAdminCommands.RemoveVoter::new),
                 new Subcommand("elect-leaders", ClusterAdminCommands.ElectLeaders::new),
+                new Subcommand("reassign", ReassignCommand::new),
+                new Subcommand("reassignments", ReassignmentsCommand::new),
+                new Subcommand("balance", BalanceCommand::new),
                 new Subcommand("drain", ClusterAdminCommands.Drain::new),
+                new Subcommand("decommission", DecommissionCommand::new),
                 new Subcommand("remove-broker", ClusterAdminCommands.RemoveBroker::new));
     }
 
@@ -89,12 +95,13 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
                             cluster.metadataOffset());
             for (var node : cluster.brokers()) {
                 out().printf(
-                                "node %d at %s: %s%s%n",
+                                "node %d at %s: %s%s%s%n",
                                 node.nodeId(),
                                 node.address(),
                                 controller == null
                                         ? "state unknown (no active controller)"
                                         : node.isFenced() ? "fenced" : "serving",
+                                membershipText(node.membership()),
                                 node.info()
                                         .map(Describe::versionText)
                                         .orElse(node.isFenced() ? "" : ", but does not respond"));
@@ -106,6 +113,11 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
                         .ifPresent(
                                 warning -> out().println("node " + node.nodeId() + ": " + warning));
             }
+        }
+
+        private static String membershipText(Membership membership) {
+            var name = ReassignmentText.membership(membership);
+            return name.equals("active") ? "" : ", " + name;
         }
 
         private static String versionText(ClusterDescription.NodeInfo info) {
@@ -120,6 +132,7 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
                             .put("address", node.address())
                             .put("rack", node.rack())
                             .put("fenced", node.isFenced())
+                            .put("membership", ReassignmentText.membership(node.membership()))
                             .put("incarnation", node.incarnation())
                             .put("responsive", node.info().isPresent());
             node.info()

@@ -6,7 +6,11 @@ import picocli.CommandLine.Option;
 /// The `--dry-run` and `--yes` options shared by commands that may delete records.
 final class ConfirmationOptions {
 
-    @Option(names = "--dry-run", description = "Show what would be deleted, and change nothing.")
+    @Option(
+            names = "--dry-run",
+            description =
+                    "Show the effect, such as the records that would be deleted, and change"
+                            + " nothing.")
     private boolean isDryRun;
 
     @Option(
@@ -29,14 +33,22 @@ final class ConfirmationOptions {
     /// Asks on the terminal whether to delete what was just shown.
     ///
     /// @throws CommandFailedException if there is no terminal, or the response is not `yes`
+    static void prompt(ClientCommand command) {
+        prompt(command, "this would delete records");
+    }
+
+    /// Asks on the terminal whether to make the irreversible change that was just shown.
+    ///
+    /// @param consequence the start of the error message if there is no terminal
+    /// @throws CommandFailedException if there is no terminal, or the response is not `yes`
     @SuppressWarnings(
             "SystemConsoleNull") // since Java 25, it is null again when there is no terminal
-    static void prompt(ClientCommand command) {
+    static void prompt(ClientCommand command, String consequence) {
         command.out().flush();
         var console = System.console();
         if (console == null || !console.isTerminal() || command.isJsonOutput()) {
             throw new CommandFailedException(
-                    "this would delete records, so nothing was changed: add --yes to confirm");
+                    consequence + ", so nothing was changed: add --yes to confirm");
         }
         var response = console.readLine("This cannot be undone. Type 'yes' to continue: ");
         if (response == null || !response.strip().equals("yes")) {

@@ -34,8 +34,8 @@ final class ListTopicsCommand extends ClientCommand {
             names = "--long",
             description =
                     "Also show the partition count, the replication factor, the numbers of"
-                        + " under-replicated and offline partitions, and the topic id, which is the"
-                        + " prefix of the topic's directory names.")
+                        + " under-replicated, offline and reassigning partitions, and the topic id,"
+                        + " which is the prefix of the topic's directory names.")
     private boolean isLong;
 
     @Override
@@ -56,7 +56,13 @@ final class ListTopicsCommand extends ClientCommand {
         }
         var table =
                 new TextTable(
-                        "TOPIC", "PARTITIONS", "REPLICAS", "UNDER-REPLICATED", "OFFLINE", "ID");
+                        "TOPIC",
+                        "PARTITIONS",
+                        "REPLICAS",
+                        "UNDER-REPLICATED",
+                        "OFFLINE",
+                        "REASSIGNING",
+                        "ID");
         for (var topic : topics) {
             var image = image(images, topic);
             table.add(
@@ -65,6 +71,7 @@ final class ListTopicsCommand extends ClientCommand {
                     topic.replicationFactor(),
                     count(image, ListTopicsCommand::isUnderReplicated),
                     count(image, partition -> !partition.hasLeader()),
+                    count(image, ListTopicsCommand::isReassigning),
                     directoryId(topic.id()));
         }
         table.print(out());
@@ -86,11 +93,17 @@ final class ListTopicsCommand extends ClientCommand {
                 .put(
                         "underReplicatedPartitions",
                         count(image, ListTopicsCommand::isUnderReplicated))
-                .put("offlinePartitions", count(image, partition -> !partition.hasLeader()));
+                .put("offlinePartitions", count(image, partition -> !partition.hasLeader()))
+                .put("reassigningPartitions", count(image, ListTopicsCommand::isReassigning));
     }
 
     private static boolean isUnderReplicated(PartitionDescription partition) {
-        return partition.getIsrCount() < partition.getReplicasCount();
+        return partition.getIsrCount()
+                < partition.getReplicasCount() - partition.getAddedReplicasCount();
+    }
+
+    private static boolean isReassigning(PartitionDescription partition) {
+        return partition.getTargetReplicasCount() > 0;
     }
 
     private static long count(TopicImage image, Predicate<PartitionDescription> predicate) {

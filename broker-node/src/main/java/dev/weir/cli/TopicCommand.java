@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import static dev.weir.cli.ReassignmentText.ids;
+
+import dev.weir.client.Admin;
 import dev.weir.client.AlteredTopic;
 import dev.weir.client.ClientException;
 import dev.weir.client.NewTopic;
@@ -72,6 +75,7 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
                 "",
                 "Examples:",
                 "  weir topic create orders --partitions 6",
+                "  weir topic create orders --replica-assignment 1:2:3,2:3:4",
                 "  weir topic create audit --config durability=fsync --config"
                         + " segment.bytes=64MiB"
             })
@@ -105,6 +109,8 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
                                 + " the other options.")
         private boolean ifNotExists;
 
+        @Mixin private ReplicaAssignmentOption assignment = new ReplicaAssignmentOption();
+
         @Override
         void run(WeirClient client) {
             var newTopic =
@@ -112,7 +118,8 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
                             topic,
                             atLeastOne("--partitions", partitions),
                             atLeastOne("--replication-factor", replicationFactor),
-                            configs);
+                            configs,
+                            assignment.parse());
             try {
                 print(this, client.admin().createTopic(newTopic, false), "created");
             } catch (ClientException.Rejected e) {
@@ -199,6 +206,13 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
                         number(partition.highWatermark()));
             }
             for (var partition : topic.partitions()) {
+                if (partition.isReassigning()) {
+                    out.printf(
+                            "partition %d is being reassigned from %s to %s%n",
+                            partition.partition(),
+                            ids(partition.replicas().subList(0, partition.replicationFactor())),
+                            ids(partition.targetReplicas()));
+                }
                 OfflinePartitionAdvice.of(partition).ifPresent(out::println);
             }
             OfflinePartitionAdvice.ifRunning(topic.name(), topic.partitions())
@@ -222,11 +236,19 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
     /// `weir topic alter`.
     @Command(
             name = "alter",
-            description = "Atomically adds partitions and sets or removes configuration keys.",
+            description =
+                    "Atomically adds partitions and sets or removes configuration keys, or changes"
+                            + " the replication factor.",
             footer = {
+                "",
+                "Exit codes:",
+                "  0  changed; with --replication-factor: started, or with --wait complete",
+                "  1  refused, not confirmed, no response, or --wait did not see the completion",
+                "  2  invalid arguments",
                 "",
                 "Examples:",
                 "  weir topic alter orders --partitions 12",
+                "  weir topic alter orders --replication-factor 3 --wait",
                 "  weir topic alter orders --config retention.ms=3d --dry-run",
                 "  weir topic alter orders --config durability=replicated --remove-config"
                         + " segment.bytes"
@@ -260,15 +282,45 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
                 description = "Remove the topic's override, so that the cluster default applies.")
         private List<String> removed = List.of();
 
+        @Option(
+                names = "--replication-factor",
+                paramLabel = "N",
+                description =
+                        "The new number of replicas of each partition. This starts a reassignment,"
+                                + " and cannot be combined with other changes.")
+        private @Nullable Integer replicationFactor;
+
+        @Mixin private ReplicaAssignmentOption assignment = new ReplicaAssignmentOption();
         @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
+        @Mixin private WaitOptions wait = new WaitOptions();
 
         @Override
-        void run(WeirClient client) {
-            if (partitions == null && configs.isEmpty() && removed.isEmpty()) {
+        void run(WeirClient client) throws InterruptedException {
+            var replicas = assignment.parse();
+            if (!replicas.isEmpty() && partitions == null) {
                 throw new CommandFailedException(
-                        "nothing to change: specify --partitions, --config or --remove-config");
+                        "--replica-assignment places only new partitions: add --partitions, or use"
+                                + " 'weir cluster reassign' for existing ones");
             }
-            var change = new TopicChange(atLeastOne("--partitions", partitions), configs, removed);
+            boolean hasChanges = partitions != null || !configs.isEmpty() || !removed.isEmpty();
+            if (replicationFactor != null) {
+                if (hasChanges) {
+                    throw new CommandFailedException(
+                            "--replication-factor cannot be combined with other changes: run two"
+                                    + " commands");
+                }
+                changeReplicationFactor(
+                        client.admin(), atLeastOne("--replication-factor", replicationFactor));
+                return;
+            }
+            if (!hasChanges) {
+                throw new CommandFailedException(
+                        "nothing to change: specify --partitions, --replication-factor, --config or"
+                                + " --remove-config");
+            }
+            var change =
+                    new TopicChange(
+                            atLeastOne("--partitions", partitions), configs, removed, replicas);
             new ConfigChangeConfirmer<>(
                             this,
                             confirmation,
@@ -276,6 +328,18 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
                             AlteredTopic::deletionPlan)
                     .run()
                     .ifPresent(this::report);
+        }
+
+        private void changeReplicationFactor(Admin admin, int factor) throws InterruptedException {
+            new ReassignmentRunner(this, admin, wait)
+                    .run(
+                            validateOnly ->
+                                    admin.reassignments()
+                                            .changeReplicationFactor(topic, factor, validateOnly),
+                            confirmation.isDryRun(),
+                            ReassignmentRunner.Scope.ofTopic(topic),
+                            "nothing to change: the partitions have %d replica(s), or are being reassigned to that many"
+                                    .formatted(factor));
         }
 
         private void report(AlteredTopic altered) {
@@ -352,7 +416,9 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
             return;
         }
         var replicas =
-                topic.partitions().isEmpty() ? 0 : topic.partitions().getFirst().replicas().size();
+                topic.partitions().isEmpty()
+                        ? 0
+                        : topic.partitions().getFirst().replicationFactor();
         command.out()
                 .printf(
                         "topic %s %s: id %s, %d partition(s), replication factor %d%n",
@@ -385,6 +451,8 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
                         partition.leader().isPresent() ? partition.leader().getAsInt() : null)
                 .put("leaderEpoch", partition.leaderEpoch())
                 .put("replicas", partition.replicas())
+                .put("replicationFactor", partition.replicationFactor())
+                .put("targetReplicas", partition.targetReplicas())
                 .put("isr", partition.isr())
                 .put("elr", partition.elr())
                 .put("recovering", partition.recovering())
@@ -398,9 +466,5 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
 
     private static String number(OptionalLong number) {
         return number.isPresent() ? String.valueOf(number.getAsLong()) : "-";
-    }
-
-    private static String ids(List<Integer> ids) {
-        return String.join(",", ids.stream().map(String::valueOf).toList());
     }
 }

@@ -150,6 +150,67 @@ class KafkaToolsIT {
                 .contains("5000000");
     }
 
+    /// Node 2 is stopped halfway, so that a reassignment to it stays unfinished. The tool refuses
+    /// to target a node that is down, so `weir` starts those.
+    @Test
+    void reassignToolExecutesReplacesCancelsAndVerifies() throws IOException {
+        try (var cluster = ProcessCluster.start(directory.resolve("reassign"), 3)) {
+            cluster.run("topic", "create", "t", "--replica-assignment", "1").assertSucceeded();
+            var reassign = TOOLS + "reassign.ReassignPartitionsCommand";
+            var server = new String[] {"--bootstrap-server", cluster.bootstrap()};
+            var first = concat(server, "--reassignment-json-file", plan("first", 3));
+            var second = concat(server, "--reassignment-json-file", plan("second", 2));
+
+            assertThat(run("", reassign, concat(first, "--execute", "--throttle", "5000000")))
+                    .contains("Successfully started");
+            awaitReassignments(cluster);
+            assertThat(run("", reassign, concat(first, "--verify")))
+                    .contains("t-0 is completed", "Clearing broker-level throttles");
+            assertThat(cluster.run("cluster", "metadata").assertSucceeded().outText())
+                    .doesNotContain("throttled");
+
+            cluster.node(2).terminate();
+            cluster.run("cluster", "reassign", "t", "--to", "2").assertSucceeded();
+            assertThat(run("", reassign, concat(server, "--list")))
+                    .contains("t-0: replicas: 2,3. adding: 2. removing: 3.");
+            assertThat(
+                            run(
+                                    "",
+                                    TOOLS + "TopicCommand",
+                                    concat(server, "--describe", "--topic", "t")))
+                    .contains("ReplicationFactor: 1", "Adding Replicas: 2");
+            assertThat(
+                            run(
+                                    "",
+                                    TOOLS + "TopicCommand",
+                                    concat(server, "--describe", "--under-replicated-partitions")))
+                    .doesNotContain("Topic: t");
+            assertThat(run("", reassign, concat(second, "--cancel")))
+                    .contains("Successfully cancelled");
+
+            cluster.run("cluster", "reassign", "t", "--to", "2").assertSucceeded();
+            var third = concat(server, "--reassignment-json-file", plan("third", 1));
+            assertThat(run("", reassign, concat(third, "--execute", "--additional")))
+                    .contains("Successfully started");
+            awaitReassignments(cluster);
+            assertThat(run("", reassign, concat(third, "--verify", "--preserve-throttles")))
+                    .contains("t-0 is completed");
+            assertThat(run("", reassign, concat(second, "--verify", "--preserve-throttles")))
+                    .contains("replica set is 1 rather than 2");
+        }
+    }
+
+    private static void awaitReassignments(ProcessCluster cluster) {
+        cluster.run("cluster", "reassignments", "--wait", "--timeout", "60").assertSucceeded();
+    }
+
+    private static String plan(String name, int nodeId) throws IOException {
+        var json =
+                "{\"version\":1,\"partitions\":[{\"topic\":\"t\",\"partition\":0,\"replicas\":[%d]}]}"
+                        .formatted(nodeId);
+        return Files.writeString(directory.resolve(name + ".json"), json).toString();
+    }
+
     private static String[] concat(String[] some, String... more) {
         var all = new ArrayList<>(List.of(some));
         all.addAll(List.of(more));

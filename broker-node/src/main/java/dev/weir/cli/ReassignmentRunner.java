@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import dev.weir.api.v1.ListReassignmentsResponse;
+import dev.weir.api.v1.Reassignment;
+import dev.weir.api.v1.ReassignmentPlan;
+import dev.weir.api.v1.ReassignmentState;
+import dev.weir.client.Admin;
+import dev.weir.client.TopicPartition;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.function.Function;
+
+/// The steps that the commands which reassign partitions share: printing the plan, waiting, and
+/// reporting the result.
+record ReassignmentRunner(ClientCommand command, Admin admin, WaitOptions options) {
+
+    /// The exit codes of these commands, for `--help`.
+    static final String EXIT_CODES =
+            "%nExit codes:%n"
+                    + "  0  the plan was shown or started; with --wait: it is complete%n"
+                    + "  1  refused or no response; with --wait: timed out, cancelled or replaced%n"
+                    + "  2  invalid arguments%n";
+
+    /// The reassignments to wait for.
+    ///
+    /// @param topic empty for all topics
+    /// @param targets the requested replicas of the selected partitions; empty selects all
+    ///   partitions
+    record Scope(String topic, Map<TopicPartition, List<Integer>> targets) {
+        static Scope ofTopic(String topic) {
+            return new Scope(topic, Map.of());
+        }
+
+        boolean includes(Reassignment reassignment) {
+            return targets.isEmpty()
+                    || targets.containsKey(
+                            new TopicPartition(
+                                    reassignment.getTopic(), reassignment.getPartition()));
+        }
+    }
+
+    /// Submits a change, prints its plan and waits for it if requested.
+    ///
+    /// @param change sends the request; its argument is whether to only validate it
+    /// @param unchanged the message for a plan without partitions
+    void run(
+            Function<Boolean, ReassignmentPlan> change,
+            boolean isDryRun,
+            Scope scope,
+            String unchanged)
+            throws InterruptedException {
+        boolean isWaiting = options.isWaiting() && !isDryRun;
+        if (isWaiting) {
+            admin.discoverCluster();
+        }
+        var plan = change.apply(isDryRun);
+        ReassignmentPlanPrinter.print(plan, command);
+        if (plan.getTotalPartitions() == 0) {
+            println(unchanged);
+        }
+        if (isDryRun) {
+            command.err().println("dry run: nothing was changed");
+        } else if (isWaiting) {
+            await(scope);
+            requireReached(plan, scope);
+            println("reassignment complete");
+        } else if (plan.getTotalPartitions() > 0) {
+            println("started; 'weir cluster reassignments' shows the progress");
+        }
+        if (command.isJsonOutput()) {
+            command.out()
+                    .println(
+                            JsonBuilder.object()
+                                    .put("dryRun", isDryRun)
+                                    .put("complete", isWaiting)
+                                    .put("plan", ProtoJsonConverter.of(plan)));
+        }
+    }
+
+    /// Waits until no reassignment in the scope is left.
+    void await(Scope scope) throws InterruptedException {
+        command.out().flush();
+        var poller = new ProgressPoller(admin, command.err(), options.timeoutS());
+        poller.await(
+                () -> {
+                    var list = admin.reassignments().list(scope.topic());
+                    return poller.isCurrent(list.getMetadataOffset())
+                            ? evaluate(list, scope)
+                            : ProgressPoller.stale();
+                },
+                "the reassignment continues, and 'weir cluster reassignments' shows its progress");
+    }
+
+    private static ProgressPoller.Poll evaluate(ListReassignmentsResponse list, Scope scope) {
+        var left = list.getReassignmentsList().stream().filter(scope::includes).toList();
+        if (left.isEmpty()
+                && list.getReassignmentsCount() == list.getProgress().getTotalPartitions()) {
+            return new ProgressPoller.Poll.Complete();
+        }
+        var blocked =
+                left.stream()
+                        .filter(
+                                each ->
+                                        each.getState()
+                                                == ReassignmentState.REASSIGNMENT_STATE_BLOCKED)
+                        .findFirst();
+        return new ProgressPoller.Poll.Pending(
+                ReassignmentText.progress(list.getProgress())
+                        + blocked.map(
+                                        each ->
+                                                "; %s-%d waits for %s"
+                                                        .formatted(
+                                                                each.getTopic(),
+                                                                each.getPartition(),
+                                                                each.getWaitingFor()))
+                                .orElse(""),
+                blocked.isPresent());
+    }
+
+    /// A reassignment also leaves the list when another client cancels or replaces it.
+    private void requireReached(ReassignmentPlan plan, Scope scope) {
+        var expected = new HashMap<>(scope.targets());
+        for (var planned : plan.getPartitionsList()) {
+            expected.put(
+                    new TopicPartition(planned.getTopic(), planned.getPartition()),
+                    planned.getTargetReplicasList());
+        }
+        for (var topic : admin.metadata(OptionalLong.empty()).getImage().getTopicsList()) {
+            for (var partition : topic.getPartitionsList()) {
+                var target =
+                        expected.get(new TopicPartition(topic.getName(), partition.getPartition()));
+                if (target != null && !target.equals(partition.getReplicasList())) {
+                    throw new CommandFailedException(
+                            "the reassignment of %s-%d to %s was cancelled or replaced, and its replicas are %s: 'weir cluster history' shows by whom"
+                                    .formatted(
+                                            topic.getName(),
+                                            partition.getPartition(),
+                                            ReassignmentText.ids(target),
+                                            ReassignmentText.ids(partition.getReplicasList())));
+                }
+            }
+        }
+    }
+
+    private void println(String text) {
+        if (!command.isJsonOutput()) {
+            command.out().println(text);
+        }
+    }
+}

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.weir.broker.BrokerNode;
+import dev.weir.broker.BrokerStartException;
+import dev.weir.broker.TestNode;
+import dev.weir.client.WeirClient;
+import dev.weir.metadata.common.Endpoint;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.ImageSnapshotCodec;
+import dev.weir.metadata.record.BrokerRegistered;
+import dev.weir.metadata.record.BrokerRegistration;
+import dev.weir.metadata.record.FeatureLevelSet;
+
+import org.apache.ratis.util.MD5FileUtil;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.UnaryOperator;
+
+/// Tests `weir cluster upgrade` against a node whose metadata snapshot is rewritten to look as if
+/// another version had created it.
+@Tag("long")
+class UpgradeCommandTest {
+    private static final int MAX_LEVEL = FeatureLevelSet.MAX_WEIR_VERSION_LEVEL;
+
+    @TempDir private Path directory;
+
+    private static CliRunResult run(TestNode node, String line) {
+        return CliRunResult.of(line + " --bootstrap 127.0.0.1:" + node.node().port());
+    }
+
+    private static void editSnapshot(TestNode node, UnaryOperator<ClusterImage> edit) {
+        try (var files = Files.walk(node.config().metadataDir())) {
+            var snapshot =
+                    files.filter(
+                                    file ->
+                                            file.getFileName()
+                                                    .toString()
+                                                    .matches("snapshot\\.\\d+_\\d+"))
+                            .max(Comparator.comparingLong(file -> file.toFile().lastModified()))
+                            .orElseThrow();
+            var image =
+                    ImageSnapshotCodec.read(new ByteArrayInputStream(Files.readAllBytes(snapshot)));
+            try (var out = Files.newOutputStream(snapshot)) {
+                ImageSnapshotCodec.write(edit.apply(image), out);
+            }
+            MD5FileUtil.computeAndSaveMd5ForFile(snapshot.toFile());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static ClusterImage withLevel(ClusterImage image, int level) {
+        return new ClusterImage(
+                image.offset(),
+                image.activation(),
+                image.features().plus(FeatureLevelSet.WEIR_VERSION, level),
+                image.topics(),
+                image.brokers(),
+                image.configs(),
+                image.nextProducerId());
+    }
+
+    private static ClusterImage withStoppedOldNode(ClusterImage image) {
+        var nowhere = new Endpoint("127.0.0.1", 1);
+        return image.with(
+                List.of(
+                        new BrokerRegistered(
+                                new BrokerRegistration(
+                                        2,
+                                        UUID.randomUUID(),
+                                        image.brokers().lastRegistrationNumber() + 1,
+                                        nowhere,
+                                        nowhere,
+                                        Optional.empty(),
+                                        List.of(UUID.randomUUID()),
+                                        1,
+                                        2))));
+    }
+
+    private static void assertRefused(CliRunResult result, String... parts) {
+        assertThat(result.exitCode()).isOne();
+        assertThat(result.err().lines().filter(line -> !line.startsWith("waiting:")))
+                .singleElement()
+                .asString()
+                .contains(parts);
+    }
+
+    @Test
+    void finalizesOnlyWithoutOldNodesAndAfterConfirmation() {
+        try (var node = TestNode.start(directory, Map.of())) {
+            run(node, "topic create orders").succeeded();
+            node.restart(
+                    () -> editSnapshot(node, image -> withStoppedOldNode(withLevel(image, 1))));
+
+            assertThat(run(node, "cluster upgrade").succeeded())
+                    .containsPattern("2 +- +- +1 to 2 +down +needed")
+                    .contains(
+                            "feature level 1",
+                            "level 3 enables partition reassignment",
+                            "next: start node 2, which is down");
+            assertRefused(
+                    run(node, "cluster upgrade --finalize --yes"),
+                    "UPGRADE_INCOMPLETE",
+                    "node 2 (down)");
+            assertRefused(
+                    run(node, "cluster reassign orders --to 1,2"),
+                    "FEATURE_LEVEL_TOO_LOW",
+                    "weir cluster upgrade --finalize");
+
+            run(node, "cluster remove-broker 2").succeeded();
+            assertRefused(
+                    run(node, "cluster upgrade --finalize"),
+                    "older versions would no longer start",
+                    "--yes");
+            assertThat(run(node, "cluster upgrade --strict --output json").succeeded())
+                    .contains("\"featureLevel\":1,", "\"nextStep\":\"finalize\"");
+
+            assertThat(run(node, "cluster upgrade --finalize --yes").succeeded())
+                    .contains("raised from 1 to " + MAX_LEVEL);
+            assertThat(run(node, "cluster upgrade --finalize").succeeded())
+                    .contains("already " + MAX_LEVEL);
+            assertThat(run(node, "cluster upgrade").succeeded())
+                    .contains("the upgrade is complete");
+            try (var client = WeirClient.connect("127.0.0.1:" + node.node().port())) {
+                assertThatThrownBy(() -> client.admin().finalizeUpgrade(0, false))
+                        .hasMessageContaining("cannot be lowered");
+            }
+        }
+    }
+
+    @Test
+    void nodeNamesTheLevelThatItsVersionLacks() {
+        var node = TestNode.start(directory, Map.of());
+        node.close();
+        editSnapshot(node, image -> withLevel(image, MAX_LEVEL + 1));
+
+        assertThatThrownBy(() -> BrokerNode.start(node.config(), (_, _) -> {}))
+                .isInstanceOf(BrokerStartException.class)
+                .hasMessageContaining("install a version that supports level " + (MAX_LEVEL + 1))
+                .hasMessageNotContaining("\n");
+    }
+}
