@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import java.util.function.Consumer;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.record.PartitionState;
 
@@ -32,20 +33,12 @@ final class ReassignmentFaultInjector {
         lastProposals.put(proposal.partition().partition(), proposal);
     }
 
-    /// Schedules a fault after some of the changes that add replicas or bring them in sync. After
-    /// some removals, delivers a late duplicate of the last ISR proposal.
-    void onStateCommitted(int partition, PartitionState last, PartitionState next) {
-        var proposal = lastProposals.get(partition);
-        if (proposal != null
-                && !next.replicas().containsAll(last.replicas())
-                && random.nextInt(4) == 0) {
-            simulation
-                    .operator()
-                    .submit(
-                            proposal,
-                            outcome ->
-                                    engine.trace("late duplicate of an ISR proposal: " + outcome));
-        }
+/// Injects a fault after some of the changes that add replicas, bring them in sync or remove them.
+void onStateCommitted(int partition, PartitionState last, PartitionState next) {
+var removed = last.replicas().stream().filter(node -> !next.replicas().contains(node)).toList();
+if (!removed.isEmpty() && simulation.net().isFaulty()) {
+onReplicasRemoved(partition, next, removed);
+}
         var isProgress =
                 !last.replicas().containsAll(next.replicas())
                         || !last.isr().containsAll(next.isr());
@@ -54,7 +47,20 @@ final class ReassignmentFaultInjector {
         }
     }
 
-    private void inject(PartitionState state) {
+    private void onReplicasRemoved(int partition, PartitionState state, List<Integer> removed) {
+var proposal = lastProposals.get(partition);
+int kind = random.nextInt(4);
+if (kind == 0 && proposal != null) {
+simulation.operator().submit(proposal, outcome -> engine.trace("late duplicate of an ISR proposal: " + outcome));
+} else if (kind == 1 && state.leader().isPresent()) {
+// If the node is added again at once, the leader misses the removal, and the node then
+// deletes the log that it has acknowledged.
+stall(simulation.node(state.leader().getAsInt()), it -> it.stallMetadata(random.nextInt(400)));
+stall(anyOf(removed), it -> it.delayMetadata(random.nextInt(1_000)));
+}
+}
+
+private void inject(PartitionState state) {
         if (!simulation.net().isFaulty()) {
             return;
         }
@@ -63,7 +69,8 @@ final class ReassignmentFaultInjector {
             case 1 -> crash(anyOf(state.addedReplicas()));
             case 2 -> crash(anyOf(state.originalReplicas()));
             case 3 -> state.leader().ifPresent(leader -> crash(simulation.node(leader)));
-            default -> stallMetadata(anyOf(state.replicas()));
+            case 4 -> stall(anyOf(state.replicas()), it -> it.stallMetadata(random.nextInt(1_000)));
+default -> stall(anyOf(state.replicas()), it -> it.delayMetadata(random.nextInt(1_000)));
         }
     }
 
@@ -76,11 +83,11 @@ final class ReassignmentFaultInjector {
         engine.schedule(random.nextInt(2_000), "start", node::start);
     }
 
-    private void stallMetadata(SimNode node) {
-        var broker = node.broker();
-        if (broker != null) {
-            simulation.counters().metadataStalls++;
-            broker.stallMetadata(random.nextInt(1_000), random.nextBoolean());
-        }
-    }
+private void stall(SimNode node, Consumer<SimBroker> stall) {
+var broker = node.broker();
+if (broker != null) {
+simulation.counters().metadataStalls++;
+stall.accept(broker);
+}
+}
 }
