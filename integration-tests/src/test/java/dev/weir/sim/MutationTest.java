@@ -53,7 +53,7 @@ class MutationTest {
             search.accept(SimulationScenario.VOTERS, VoterMutations.QUICK);
             if (IS_ALL) {
                 search.accept(SimulationScenario.CLUSTER, ClusterMutations.RARE);
-                search.accept(SimulationScenario.CLUSTER, ReassignmentMutations.RARE);
+
                 search.accept(SimulationScenario.GROUPS, GroupMutations.RARE);
                 search.accept(SimulationScenario.FORWARDING, ForwardingMutations.RARE);
                 search.accept(SimulationScenario.VOTERS, VoterMutations.RARE);
@@ -70,7 +70,6 @@ class MutationTest {
         assertThat(
                         Stream.of(
                                         ClusterMutations.RARE,
-                                        ReassignmentMutations.RARE,
                                         GroupMutations.RARE,
                                         ForwardingMutations.RARE,
                                         VoterMutations.RARE)

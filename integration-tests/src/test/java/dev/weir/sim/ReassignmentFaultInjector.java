@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import java.util.function.Consumer;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.record.PartitionState;
 
@@ -9,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
 
 /// Injects faults at the moments when a reassignment is most exposed to them. The simulated logs
 /// are copied within a few hundred milliseconds, so faults at random times would seldom hit one.
@@ -33,12 +33,14 @@ final class ReassignmentFaultInjector {
         lastProposals.put(proposal.partition().partition(), proposal);
     }
 
-/// Injects a fault after some of the changes that add replicas, bring them in sync or remove them.
-void onStateCommitted(int partition, PartitionState last, PartitionState next) {
-var removed = last.replicas().stream().filter(node -> !next.replicas().contains(node)).toList();
-if (!removed.isEmpty() && simulation.net().isFaulty()) {
-onReplicasRemoved(partition, next, removed);
-}
+    /// Injects a fault after some of the changes that add replicas, bring them in sync or remove
+    /// them.
+    void onStateCommitted(int partition, PartitionState last, PartitionState next) {
+        var removed =
+                last.replicas().stream().filter(node -> !next.replicas().contains(node)).toList();
+        if (!removed.isEmpty() && simulation.net().isFaulty()) {
+            onReplicasRemoved(partition, next, removed);
+        }
         var isProgress =
                 !last.replicas().containsAll(next.replicas())
                         || !last.isr().containsAll(next.isr());
@@ -48,19 +50,26 @@ onReplicasRemoved(partition, next, removed);
     }
 
     private void onReplicasRemoved(int partition, PartitionState state, List<Integer> removed) {
-var proposal = lastProposals.get(partition);
-int kind = random.nextInt(4);
-if (kind == 0 && proposal != null) {
-simulation.operator().submit(proposal, outcome -> engine.trace("late duplicate of an ISR proposal: " + outcome));
-} else if (kind == 1 && state.leader().isPresent()) {
-// If the node is added again at once, the leader misses the removal, and the node then
-// deletes the log that it has acknowledged.
-stall(simulation.node(state.leader().getAsInt()), it -> it.stallMetadata(random.nextInt(400)));
-stall(anyOf(removed), it -> it.delayMetadata(random.nextInt(1_000)));
-}
-}
+        var proposal = lastProposals.get(partition);
+        int kind = random.nextInt(4);
+        if (kind == 0 && proposal != null) {
+            simulation
+                    .operator()
+                    .submit(
+                            proposal,
+                            outcome ->
+                                    engine.trace("late duplicate of an ISR proposal: " + outcome));
+        } else if (kind == 1 && state.leader().isPresent()) {
+            // If the node is added again at once, the leader misses the removal, and the node then
+            // deletes the log that it has acknowledged.
+            stall(
+                    simulation.node(state.leader().getAsInt()),
+                    it -> it.stallMetadata(random.nextInt(400)));
+            stall(anyOf(removed), it -> it.delayMetadata(random.nextInt(1_000)));
+        }
+    }
 
-private void inject(PartitionState state) {
+    private void inject(PartitionState state) {
         if (!simulation.net().isFaulty()) {
             return;
         }
@@ -70,7 +79,8 @@ private void inject(PartitionState state) {
             case 2 -> crash(anyOf(state.originalReplicas()));
             case 3 -> state.leader().ifPresent(leader -> crash(simulation.node(leader)));
             case 4 -> stall(anyOf(state.replicas()), it -> it.stallMetadata(random.nextInt(1_000)));
-default -> stall(anyOf(state.replicas()), it -> it.delayMetadata(random.nextInt(1_000)));
+            default ->
+                    stall(anyOf(state.replicas()), it -> it.delayMetadata(random.nextInt(1_000)));
         }
     }
 
@@ -83,11 +93,11 @@ default -> stall(anyOf(state.replicas()), it -> it.delayMetadata(random.nextInt(
         engine.schedule(random.nextInt(2_000), "start", node::start);
     }
 
-private void stall(SimNode node, Consumer<SimBroker> stall) {
-var broker = node.broker();
-if (broker != null) {
-simulation.counters().metadataStalls++;
-stall.accept(broker);
-}
-}
+    private void stall(SimNode node, Consumer<SimBroker> stall) {
+        var broker = node.broker();
+        if (broker != null) {
+            simulation.counters().metadataStalls++;
+            stall.accept(broker);
+        }
+    }
 }

@@ -147,8 +147,5 @@ final class ReassignmentMutations {
                             "addRemoved(image, changes);",
                             ""));
 
-    /// The mutations that are detected within 10,000 seeds.
-    static final List<Mutation> RARE = List.of();
-
     private ReassignmentMutations() {}
 }

@@ -277,20 +277,20 @@ final class SimBroker {
         }
     }
 
-/// Stops applying metadata for a while, as a slow disk would. The images that arrive meanwhile
-/// are skipped, except for the last.
-void stallMetadata(int durationMs) {
-stalledUntilMs = Math.max(stalledUntilMs, engine.nowMs() + durationMs);
-engine.scheduleOn(node, durationMs, "follow", this::follow);
-}
+    /// Stops applying metadata for a while, as a slow disk would. The images that arrive meanwhile
+    /// are skipped, except for the last.
+    void stallMetadata(int durationMs) {
+        stalledUntilMs = Math.max(stalledUntilMs, engine.nowMs() + durationMs);
+        engine.scheduleOn(node, durationMs, "follow", this::follow);
+    }
 
-/// Like [#stallMetadata], but applies the image that is committed now shortly before the end of
-/// the stall, when it may be outdated.
-void delayMetadata(int durationMs) {
-var image = simulation.quorum().reference();
-engine.scheduleOn(node, durationMs * 3 / 4, "follow", () -> follow(image));
-stallMetadata(durationMs);
-}
+    /// Like [#stallMetadata], but applies the image that is committed now shortly before the end of
+    /// the stall, when it may be outdated.
+    void delayMetadata(int durationMs) {
+        var image = simulation.quorum().reference();
+        engine.scheduleOn(node, durationMs * 3 / 4, "follow", () -> follow(image));
+        stallMetadata(durationMs);
+    }
 
     private void follow() {
         if (engine.nowMs() >= stalledUntilMs) {

@@ -28,7 +28,7 @@ import java.util.UUID;
 /// @param recovering the replicas removed from the ISR or ELR after an unclean restart; see
 ///   [PartitionChanged]
 /// @param leader the leader's node id, or empty if the partition is offline
-/// @param leaderEpoch increases with every change of leader
+/// @param leaderEpoch increases with every change of leader, and when a replica is removed
 /// @param partitionEpoch increases by one with every change of leadership or membership
 /// @param fsyncUnproven see [PartitionChanged]
 /// @param uncleanEpoch see [PartitionChanged]; at most the leader epoch

@@ -9,7 +9,7 @@ import java.util.Optional;
 /// A partition's leader, replicas, ISR and ELR, as recorded in the cluster metadata.
 ///
 /// @param leaderId the leader's node id, or [#NO_LEADER]
-/// @param leaderEpoch increases whenever the leader changes or restarts
+/// @param leaderEpoch increases whenever the leader changes or restarts, or a replica is removed
 /// @param partitionEpoch increases with every change to this state
 /// @param replicas all replicas, preferred leader first; never empty
 /// @param replicationFactor the number of replicas that the partition had before its reassignment
