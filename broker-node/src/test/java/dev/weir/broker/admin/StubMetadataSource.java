@@ -17,11 +17,11 @@ import java.util.concurrent.CompletionStage;
 
 /// A metadata source and controller gateway for tests. The test sets the image, and a subclass
 /// supplies the controller's responses.
-abstract class StubMetadataSource implements MetadataSource, ControllerGateway {
+public abstract class StubMetadataSource implements MetadataSource, ControllerGateway {
 
     private ClusterImage image;
 
-    StubMetadataSource(ClusterImage image) {
+    protected StubMetadataSource(ClusterImage image) {
         this.image = image;
     }
 

@@ -1,23 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.reassignment.core;
 
-import dev.weir.broker.explain.core.FindingText;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.CatchUpThrottleConfig;
-import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.record.PartitionState;
 
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /// Adds up the data that each node must send and receive, and estimates how long that takes at the
-/// nodes' catch-up throttles. The slowest node determines the duration. Not thread-safe.
+/// nodes' catch-up throttles. The slowest node determines the duration.
+///
+/// New writes do not count toward the throttle once a copy has started. A queued partition,
+/// however, grows until then. Not thread-safe.
 final class CopyTraffic {
+    private static final long MAX_GROWTH = 10;
+    private static final long SHORT_DURATION_MS = 60_000;
+
     private final ClusterUsage usage;
     private final Map<Integer, Flow> incoming = new TreeMap<>();
     private final Map<Integer, Flow> outgoing = new TreeMap<>();
@@ -27,9 +30,7 @@ final class CopyTraffic {
     }
 
     /// Adds the copies that lead to `target`.
-    ///
-    /// @param countsWrites whether new records must be copied too
-    void add(TopicIdPartition id, List<Integer> target, boolean countsWrites) {
+    void add(TopicIdPartition id, List<Integer> target) {
         var state = usage.state(id);
         var configs = usage.image().configs();
         for (int node : target) {
@@ -37,7 +38,7 @@ final class CopyTraffic {
                 continue;
             }
             long bytes = usage.missingBytes(id, node);
-            long rate = countsWrites ? usage.writtenBytesPerSecond(id) : 0;
+            long rate = state.replicas().contains(node) ? 0 : usage.writtenBytesPerSecond(id);
             incoming.computeIfAbsent(
                             node,
                             _ ->
@@ -77,68 +78,40 @@ final class CopyTraffic {
 
     /// Returns the duration if nothing is written meanwhile.
     long minDurationMs() {
-        return flows().mapToLong(flow -> flow.durationMs(flow.limit)).max().orElse(0);
+        return flows().mapToLong(flow -> Math.round(flow.minSeconds * 1_000)).max().orElse(0);
     }
 
-    /// Returns the duration at the current write rates, or empty if they exceed a throttle.
+    /// Returns the duration at the current write rates, or empty if the waiting partitions grow so
+    /// much faster than they are copied that an estimate is meaningless.
     OptionalLong maxDurationMs() {
-        return flows().anyMatch(Flow::isOutrun)
+        double durationMs = flows().mapToDouble(flow -> flow.maxSeconds * 1_000).max().orElse(0);
+        return durationMs > Math.max(SHORT_DURATION_MS, MAX_GROWTH * minDurationMs())
                 ? OptionalLong.empty()
-                : OptionalLong.of(
-                        flows().mapToLong(flow -> flow.durationMs(flow.limit - flow.writeRate))
-                                .max()
-                                .orElse(0));
-    }
-
-    /// Describes the throttle that producers exceed on the way from the leader to `receivers`, if
-    /// there is one.
-    Optional<String> findExceededThrottle(PartitionState state, List<Integer> receivers) {
-        return Stream.concat(
-                        receivers.stream().map(node -> describeIfOutrun(incoming, node)),
-                        source(state).stream().mapToObj(node -> describeIfOutrun(outgoing, node)))
-                .flatMap(Optional::stream)
-                .findFirst();
-    }
-
-    private static Optional<String> describeIfOutrun(Map<Integer, Flow> flows, int nodeId) {
-        return Optional.ofNullable(flows.get(nodeId))
-                .filter(Flow::isOutrun)
-                .map(
-                        flow ->
-                                "producers write %s/s and node %d copies at most %s/s; raise %s"
-                                        .formatted(
-                                                FindingText.bytes(flow.writeRate),
-                                                nodeId,
-                                                FindingText.bytes(flow.limit),
-                                                ConfigKeys.REPLICA_CATCHUP_BYTES_PER_SECOND
-                                                        .name()));
+                : OptionalLong.of(Math.round(durationMs));
     }
 
     private Stream<Flow> flows() {
         return Stream.concat(incoming.values().stream(), outgoing.values().stream());
     }
 
-    /// The traffic of one node in one direction. Rates are in bytes per second.
+    /// The traffic of one node in one direction.
     private static final class Flow {
-        private final long limit;
-        private long bytes;
-        private long writeRate;
+        private final double bytesPerSecond;
+        private double minSeconds;
+        private double maxSeconds;
 
-        Flow(long limit) {
-            this.limit = limit;
+        Flow(long bytesPerSecond) {
+            this.bytesPerSecond = (double) bytesPerSecond;
         }
 
-        void add(long moreBytes, long moreWriteRate) {
-            bytes += moreBytes;
-            writeRate += moreWriteRate;
-        }
-
-        boolean isOutrun() {
-            return writeRate >= limit;
-        }
-
-        long durationMs(long rate) {
-            return Math.round(1_000.0 * bytes / rate);
+        /// Adds a copy that starts, at the latest, when all earlier ones have ended.
+        void add(long bytes, long growthBytesPerSecond) {
+            minSeconds += bytes / bytesPerSecond;
+            maxSeconds =
+                    Math.min(
+                            Integer.MAX_VALUE,
+                            maxSeconds
+                                    + (bytes + growthBytesPerSecond * maxSeconds) / bytesPerSecond);
         }
     }
 }

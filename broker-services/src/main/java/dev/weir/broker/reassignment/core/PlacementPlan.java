@@ -14,7 +14,8 @@ import java.util.stream.Stream;
 ///
 /// @param partitions the partitions whose final replicas change, sorted by topic name and number
 /// @param minDurationMs the duration if the throttle is the only limit and nothing is written
-/// @param maxDurationMs the duration at the current write rates; empty if they exceed the throttle
+/// @param maxDurationMs the duration at the current write rates; empty if queued partitions grow
+///   much faster than the throttle allows to copy
 /// @param nodes the effect on each registered node, sorted by node id
 /// @param withoutSpace the partitions that were left out for lack of disk space, each with the
 ///   cause and remedy

@@ -26,7 +26,7 @@ final class PlanEvaluator {
         targets.forEach(
                 (id, target) -> {
                     if (disks.tryAdd(id, target)) {
-                        traffic.add(id, target, true);
+                        traffic.add(id, target);
                         changes.add(
                                 new PlacementPlan.PartitionChange(
                                         id,

@@ -35,8 +35,8 @@ final class PlanWarnings {
         result.addNodeWarnings();
         if (plan.maxDurationMs().isEmpty()) {
             result.warnings.add(
-                    "producers write to these partitions faster than the throttle allows to copy,"
-                        + " so the reassignment may not finish; raise "
+                    "the queued partitions grow faster than the throttle allows to copy, so the"
+                        + " reassignment may take very long; raise "
                             + ConfigKeys.REPLICA_CATCHUP_BYTES_PER_SECOND.name());
         }
         return result.warnings;
@@ -64,7 +64,7 @@ final class PlanWarnings {
         warn(
                 changed(this::newlyRequiresAllReplicas),
                 "min.insync.replicas will equal the replication factor of %s, so one failed node"
-                    + " stops writes with acks=all");
+                        + " stops writes with acks=all");
         var leaderless =
                 changed(
                         change ->
@@ -73,7 +73,7 @@ final class PlanWarnings {
         warn(
                 leaderless,
                 "there is no leader from which to copy %s; the reassignment waits until a node with"
-                    + " a complete copy returns");
+                        + " a complete copy returns");
         warn(
                 changed(
                         change ->
@@ -134,7 +134,7 @@ final class PlanWarnings {
             warn(
                     select(unchanged, state -> sharesRack(state.finalReplicas())),
                     "several replicas of %s remain in the same rack, because no live node in"
-                        + " another rack can take one");
+                            + " another rack can take one");
         }
         warn(
                 select(unchanged, PartitionState::isReassigning),

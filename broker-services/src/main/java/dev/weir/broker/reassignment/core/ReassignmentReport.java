@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 ///
 /// @param partitions the started reassignments first, and then by topic name and number
 /// @param remainingMs the estimated time until all are complete; empty if one is blocked, or if
-///   producers write faster than the throttle allows to copy
+///   queued partitions grow much faster than the throttle allows to copy
 public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingMs) {
     /// The report without reassignments.
     public static final ReassignmentReport EMPTY =
@@ -63,12 +63,11 @@ public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingM
         var traffic = new CopyTraffic(usage);
         for (var id : usage.image().topics().reassigning()) {
             var stage = ReassignmentStage.of(usage.image(), id);
-            boolean isCopying = stage instanceof ReassignmentStage.CatchingUp;
             if (filter.test(id)) {
                 stages.put(id, stage);
             }
-            if (isCopying || stages.containsKey(id)) {
-                traffic.add(id, usage.state(id).targetReplicas(), isCopying);
+            if (stage instanceof ReassignmentStage.CatchingUp || stages.containsKey(id)) {
+                traffic.add(id, usage.state(id).targetReplicas());
             }
         }
         var entries =
@@ -78,11 +77,7 @@ public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingM
                                         entry(
                                                 usage,
                                                 each.getKey(),
-                                                condition(
-                                                        usage,
-                                                        each.getKey(),
-                                                        each.getValue(),
-                                                        traffic)))
+                                                condition(usage, each.getKey(), each.getValue())))
                         .sorted(
                                 Comparator.comparing(Entry::state)
                                         .thenComparing(Entry::topic)
@@ -124,7 +119,7 @@ public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingM
     }
 
     private static Condition condition(
-            ClusterUsage usage, TopicIdPartition id, ReassignmentStage stage, CopyTraffic traffic) {
+            ClusterUsage usage, TopicIdPartition id, ReassignmentStage stage) {
         var state = usage.state(id);
         return switch (stage) {
             case ReassignmentStage.Queued(var nodes) ->
@@ -134,7 +129,7 @@ public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingM
                     new Condition(State.BLOCKED, describeMissingLeader(usage, state));
             case ReassignmentStage.TargetUnavailable(int nodeId) ->
                     new Condition(State.BLOCKED, ReassignmentText.unavailableNode(usage, nodeId));
-            case ReassignmentStage.CatchingUp(var nodes) -> catchingUp(usage, id, nodes, traffic);
+            case ReassignmentStage.CatchingUp(var nodes) -> catchingUp(usage, id, nodes);
             case ReassignmentStage.TooFewInSync(int inSync, int required) ->
                     new Condition(
                             State.BLOCKED,
@@ -157,7 +152,7 @@ public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingM
     }
 
     private static Condition catchingUp(
-            ClusterUsage usage, TopicIdPartition id, List<Integer> nodes, CopyTraffic traffic) {
+            ClusterUsage usage, TopicIdPartition id, List<Integer> nodes) {
         var full =
                 nodes.stream()
                         .filter(
@@ -166,18 +161,9 @@ public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingM
                                                 .filter(NodeUsage.Replica::isDiskFull)
                                                 .isPresent())
                         .toList();
-        if (!full.isEmpty()) {
-            return new Condition(State.BLOCKED, "free disk space on " + FindingText.nodes(full));
-        }
-        // The write rate is an average over the last minute, so it does not prove that the copy is
-        // blocked now.
-        return new Condition(
-                State.COPYING,
-                FindingText.nodes(nodes)
-                        + " to catch up"
-                        + traffic.findExceededThrottle(usage.state(id), nodes)
-                                .map(cause -> ", but " + cause)
-                                .orElse(""));
+        return full.isEmpty()
+                ? new Condition(State.COPYING, FindingText.nodes(nodes) + " to catch up")
+                : new Condition(State.BLOCKED, "free disk space on " + FindingText.nodes(full));
     }
 
     private static String describeMissingLeader(ClusterUsage usage, PartitionState state) {

@@ -69,13 +69,12 @@ class ReassignmentPlannerTest {
     @Test
     void predictsBytesDurationAndDiskUse() {
         var cluster = ClusterModel.ofNodes(4).topic("t", 10 * GB, "123 412");
-        cluster.writeRate(cluster.id("t", 0), 50 * MB);
 
         var plan = reassign(cluster, "423", "312");
 
         assertThat(plan.totalBytes()).isEqualTo(20 * GB);
         assertThat(plan.minDurationMs()).isEqualTo(100_000);
-        assertThat(plan.maxDurationMs()).hasValue(200_000);
+        assertThat(plan.maxDurationMs()).hasValue(100_000);
         assertThat(plan.nodes().get(3))
                 .isEqualTo(
                         new NodeChange(
@@ -106,12 +105,14 @@ class ReassignmentPlannerTest {
     }
 
     @Test
-    void warnsWhenProducersOutrunTheThrottle() {
-        var cluster = ClusterModel.ofNodes(4).topic("t", GB, "123");
-        cluster.writeRate(cluster.id("t", 0), 100 * MB);
+    void durationAllowsForTheGrowthOfQueuedPartitions() {
+        var cluster = ClusterModel.ofNodes(4).topic("t", 10 * GB, "123 123");
 
-        var plan = reassign(cluster, "124");
+        var plan = reassign(cluster.writeRate(cluster.id("t", 1), 50 * MB), "124", "124");
+        assertThat(plan.minDurationMs()).isEqualTo(200_000);
+        assertThat(plan.maxDurationMs()).hasValue(250_000);
 
+        plan = reassign(cluster.writeRate(cluster.id("t", 1), 2 * GB), "124", "124");
         assertThat(plan.maxDurationMs()).isEmpty();
         assertThat(plan.warnings()).singleElement().asString().contains("faster than the throttle");
     }
@@ -129,7 +130,7 @@ class ReassignmentPlannerTest {
                 .asString()
                 .startsWith(
                         "node 4 would receive 5.0 GB in /disk1, which has 14 GB free and must keep"
-                            + " 10 GB;");
+                                + " 10 GB;");
     }
 
     @Test
