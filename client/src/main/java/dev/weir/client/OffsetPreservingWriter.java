@@ -21,9 +21,10 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 
-/// Writes record batches copied from another log and preserves their offsets. Used to migrate whole
-/// topics.
+/// Writes record batches copied from another log and preserves their offsets. Used to migrate and
+/// restore whole topics.
 ///
 /// A batch is accepted only if its base offset equals the partition's log end offset, so no batch
 /// is written twice. The writer does not retry and is unusable after a failure: look up the
@@ -33,12 +34,15 @@ import java.util.concurrent.locks.ReentrantLock;
 public final class OffsetPreservingWriter implements AutoCloseable {
 
     private final NodeConnections nodes;
+    private final Supplier<String> nodeAddress;
     private final long timeoutNs;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
     private @Nullable WriteStream stream;
 
-    OffsetPreservingWriter(NodeConnections nodes, ConnectionConfig config) {
+    OffsetPreservingWriter(
+            NodeConnections nodes, ConnectionConfig config, Supplier<String> nodeAddress) {
+        this.nodeAddress = nodeAddress;
         this.nodes = nodes;
         this.timeoutNs = config.requestTimeout().toNanos();
     }
@@ -89,7 +93,7 @@ public final class OffsetPreservingWriter implements AutoCloseable {
     }
 
     private WriteStream open() {
-        var address = nodes.anyAddress();
+        var address = nodeAddress.get();
         var channel = nodes.channel(address);
         try {
             var info =

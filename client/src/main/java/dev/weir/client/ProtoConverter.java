@@ -158,6 +158,7 @@ final class ProtoConverter {
                 info.getVersion(),
                 List.copyOf(info.getFeaturesList()),
                 limits.getMaxBatchBytes(),
+                limits.getMaxMessageBytes(),
                 limits.getInitialProduceCreditBytes(),
                 limits.getMaxInFlightBatches(),
                 limits.getMaxFetchCreditBytes());

@@ -122,6 +122,12 @@ final class RetryingRpcClient {
         return address;
     }
 
+    /// Returns the address of a partition's leader, or of a node that forwards to it. Retries like
+    /// [#query].
+    String routeToLeader(TopicPartition partition) {
+        return query(anyChannel -> nodes.route(leaderAddress(anyChannel, partition)));
+    }
+
     /// Like [#query], but calls the partition's leader, or a node that forwards to it. The leader
     /// is looked up for each attempt.
     <T> T queryLeader(TopicPartition partition, Function<ManagedChannel, T> call) {

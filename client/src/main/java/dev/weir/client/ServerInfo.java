@@ -10,6 +10,7 @@ import java.util.List;
 /// @param version the node's Weir version
 /// @param features the names of the features that the node supports
 /// @param maxBatchBytes the maximum size of a record batch, inclusive
+/// @param maxMessageBytes the maximum size of a gRPC message, inclusive
 /// @param initialProduceCreditBytes the flow-control credit of a new produce stream, which it may
 ///   use before its first response
 /// @param maxInFlightBatches the maximum number of unacknowledged batches per idempotent producer
@@ -21,6 +22,7 @@ public record ServerInfo(
         String version,
         List<String> features,
         int maxBatchBytes,
+        int maxMessageBytes,
         long initialProduceCreditBytes,
         int maxInFlightBatches,
         long maxFetchCreditBytes) {}

@@ -86,7 +86,21 @@ public final class WeirClient implements AutoCloseable {
     /// Creates a writer for batches that are copied from another log and keep their offsets. The
     /// caller must close it.
     public OffsetPreservingWriter offsetPreservingWriter() {
-        return new OffsetPreservingWriter(nodes, config);
+        return new OffsetPreservingWriter(nodes, config, nodes::anyAddress);
+    }
+
+    /// Like [#offsetPreservingWriter()], but connects to the leader of `partition`, so that batches
+    /// for this partition need not be forwarded.
+    public OffsetPreservingWriter offsetPreservingWriter(TopicPartition partition) {
+        var rpc = new RetryingRpcClient(nodes, config.requestTimeout());
+        return new OffsetPreservingWriter(nodes, config, () -> rpc.routeToLeader(partition));
+    }
+
+    /// Creates a reader for the stored batches of one partition. The caller must close it.
+    ///
+    /// @param topicId the topic's ID, as 32 hexadecimal digits
+    public StoredBatchReader storedBatchReader(TopicPartition partition, String topicId) {
+        return new StoredBatchReader(nodes, config, partition, topicId);
     }
 
     /// Returns an admin client. It shares this client's connections and does not need to be closed.
