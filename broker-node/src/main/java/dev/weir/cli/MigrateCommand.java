@@ -2,6 +2,7 @@
 package dev.weir.cli;
 
 import dev.weir.broker.config.HostPort;
+import dev.weir.cli.copy.TopicFilter;
 import dev.weir.cli.migrate.KafkaMigration;
 import dev.weir.cli.migrate.PartitionVerifier;
 import dev.weir.cli.migrate.SourceSecurityConfig;
@@ -13,14 +14,12 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-import java.nio.file.FileSystems;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Predicate;
 
 /// The `weir migrate` command, which copies topics, their records at the same offsets, and consumer
 /// group offsets from a running Kafka cluster to Weir.
@@ -116,13 +115,12 @@ final class MigrateCommand extends ClientCommand {
         try (var migration = new KafkaMigration(brokers, security, client)) {
             var plan = migration.plan(topicFilter());
             hasSourceResponded = true;
-            for (var name : topics) {
-                if (plan.stream()
-                        .map(TopicMigrationPlan::name)
-                        .noneMatch(patterns(List.of(name)))) {
-                    throw new CommandFailedException(
-                            "there is no topic %s at %s".formatted(name, from));
-                }
+            var missing =
+                    topicFilter()
+                            .firstUnmatched(plan.stream().map(TopicMigrationPlan::name).toList());
+            if (missing.isPresent()) {
+                throw new CommandFailedException(
+                        "there is no topic %s at %s".formatted(missing.get(), from));
             }
             if (plan.isEmpty()) {
                 throw new CommandFailedException("there is no topic to copy at " + from);
@@ -147,19 +145,8 @@ final class MigrateCommand extends ClientCommand {
         }
     }
 
-    private Predicate<String> topicFilter() {
-        var includedFilter = patterns(topics);
-        var excludedFilter = patterns(excluded);
-        return name ->
-                (topics.isEmpty() || includedFilter.test(name)) && !excludedFilter.test(name);
-    }
-
-    private static Predicate<String> patterns(List<String> names) {
-        var matchers =
-                names.stream()
-                        .map(name -> FileSystems.getDefault().getPathMatcher("glob:" + name))
-                        .toList();
-        return name -> matchers.stream().anyMatch(matcher -> matcher.matches(Path.of(name)));
+    private TopicFilter topicFilter() {
+        return new TopicFilter(topics, excluded);
     }
 
     private void printPlan(List<TopicMigrationPlan> plan) {

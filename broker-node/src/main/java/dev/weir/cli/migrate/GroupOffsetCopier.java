@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.migrate;
 
+import dev.weir.cli.copy.CommittedOffset;
+import dev.weir.cli.copy.GroupOffsets;
 import dev.weir.client.ClientException;
-import dev.weir.client.GroupDescription;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 
@@ -10,7 +11,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 
 /// Copies committed consumer group offsets from the source Kafka cluster to Weir. Not thread-safe.
 public final class GroupOffsetCopier {
@@ -59,47 +59,20 @@ public final class GroupOffsetCopier {
 
     private void copy(
             String group,
-            Map<TopicPartition, SourceGroupReader.Committed> sourceOffsets,
+            Map<TopicPartition, CommittedOffset> sourceOffsets,
             Map<TopicPartition, Long> endOffsets,
             List<String> warnings) {
-        var targetOffsets = committedInTarget(group);
-        var offsets = new HashMap<TopicPartition, Long>();
-        var metadata = new HashMap<TopicPartition, String>();
-        boolean isAhead = false;
-        for (var each : sourceOffsets.entrySet()) {
-            var partition = each.getKey();
-            long offset =
-                    Math.min(each.getValue().offset(), endOffsets.getOrDefault(partition, 0L));
-            if (targetOffsets.getOrDefault(partition, 0L) > offset) {
-                isAhead = true;
-            } else {
-                offsets.put(partition, offset);
-                metadata.put(partition, each.getValue().metadata());
-            }
-        }
-        if (isAhead) {
+        var capped = new HashMap<>(sourceOffsets);
+        capped.replaceAll(
+                (partition, committed) ->
+                        new CommittedOffset(
+                                Math.min(
+                                        committed.offset(), endOffsets.getOrDefault(partition, 0L)),
+                                committed.metadata()));
+        if (new GroupOffsets(weir.admin()).advance(group, capped)) {
             warnings.add(
                     "group %s is ahead of the source in some partitions: its higher offsets in Weir were kept"
                             .formatted(group));
-        }
-        if (!offsets.isEmpty()) {
-            weir.admin().alterGroupOffsets(group, offsets, metadata);
-        }
-    }
-
-    private Map<TopicPartition, Long> committedInTarget(String group) {
-        try {
-            return weir.admin().describeGroup(group).partitions().stream()
-                    .filter(each -> each.committedOffset().isPresent())
-                    .collect(
-                            Collectors.toMap(
-                                    GroupDescription.Partition::partition,
-                                    each -> each.committedOffset().getAsLong()));
-        } catch (ClientException.Rejected e) {
-            if (e.reason().equals("UNKNOWN_GROUP")) {
-                return Map.of();
-            }
-            throw e;
         }
     }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.migrate;
 
+import dev.weir.cli.copy.CopiedBatches;
+import dev.weir.cli.copy.CopyErrors;
 import dev.weir.client.ClientException;
 import dev.weir.client.OffsetPreservingWriter;
 import dev.weir.client.Reader;
@@ -17,7 +19,6 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
@@ -34,18 +35,6 @@ final class PartitionCopier implements Runnable {
     /// The fetch wait time for records that the source has but did not return immediately, for
     /// example because they are in remote storage.
     private static final int REMOTE_FETCH_WAIT_MS = 10_000;
-
-    /// The error reasons for which retrying a batch cannot succeed.
-    private static final Set<String> FATAL_REASONS =
-            Set.of(
-                    "ACL_DENIED",
-                    "CORRUPT_BATCH",
-                    "DECOMPRESSED_SIZE_EXCEEDED",
-                    "INVALID_REQUEST",
-                    "INVALID_TIMESTAMP",
-                    "MESSAGE_TOO_LARGE",
-                    "UNAUTHENTICATED",
-                    "UNSUPPORTED");
 
     private final WeirClient weir;
     private final SourceClusterClient source;
@@ -114,7 +103,7 @@ final class PartitionCopier implements Runnable {
             }
         } catch (ClientException e) {
             closeWriter();
-            if (FATAL_REASONS.contains(e.reason())) {
+            if (CopyErrors.isPermanent(e)) {
                 throw MigrationException.fatal(
                         "%s: Weir rejected the records starting at offset %d: %s (%s)"
                                 .formatted(
@@ -190,8 +179,8 @@ final class PartitionCopier implements Runnable {
         var first = source.fetch(partition, start, 0);
         var gap = new ArrayList<ByteBuffer>();
         long gapEnd = Math.min(SourceBatchConverter.firstOffset(first).orElse(start), start);
-        SourceBatchConverter.fillGap(gap, progress.nextOffset, gapEnd);
-        gap.forEach(SourceBatchConverter::finalizeBatch);
+        CopiedBatches.fillGap(gap, progress.nextOffset, gapEnd);
+        gap.forEach(CopiedBatches::finalizeBatch);
         write(progress, gap);
         return first;
     }
@@ -219,7 +208,7 @@ final class PartitionCopier implements Runnable {
         if (!batches.isEmpty()) {
             batches.forEach(batch -> writer().send(progress.partition, batch));
             writer().flush();
-            progress.nextOffset = SourceBatchConverter.nextOffset(batches.getLast());
+            progress.nextOffset = CopiedBatches.nextOffset(batches.getLast());
         }
     }
 

@@ -3,6 +3,7 @@ package dev.weir.cli.migrate;
 
 import static dev.weir.record.RecordBatchFormat.*;
 
+import dev.weir.cli.copy.CopiedBatches;
 import dev.weir.client.TopicPartition;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordReader;
@@ -28,11 +29,6 @@ final class SourceBatchConverter {
 
     /// The control record type of an abort marker, stored in its key.
     private static final int ABORT = 0;
-
-    /// The attribute that Kafka's cleaner sets on a batch with tombstones whose base timestamp
-    /// holds the delete horizon. The flag is cleared, but the base timestamp is kept because record
-    /// timestamps are relative to it.
-    private static final int DELETE_HORIZON_MASK = 0x40;
 
     private SourceBatchConverter() {}
 
@@ -88,17 +84,17 @@ final class SourceBatchConverter {
             }
             boolean isKept = !batch.isControl() && !isAborted(batch, abortedProducers);
             if (isKept && batch.recordCount() > 0) {
-                fillGap(copies, next, batch.baseOffset());
-                copies.add(copy(received, position, bytes));
+                CopiedBatches.fillGap(copies, next, batch.baseOffset());
+                copies.add(CopiedBatches.copyOf(batch));
             } else {
                 if (batch.isControl() && isAbort(batch)) {
                     abortedProducers.remove(batch.producerId());
                 }
-                fillGap(copies, next, batch.nextOffset());
+                CopiedBatches.fillGap(copies, next, batch.nextOffset());
             }
             next = batch.nextOffset();
         }
-        copies.forEach(SourceBatchConverter::finalizeBatch);
+        copies.forEach(CopiedBatches::finalizeBatch);
         return copies;
     }
 
@@ -114,61 +110,11 @@ final class SourceBatchConverter {
         return key != null && key.remaining() >= 4 && key.getShort(key.position() + 2) == ABORT;
     }
 
-    /// Covers the empty offsets from `from` (inclusive) to `to` (exclusive) by extending the last
-    /// batch or adding empty batches.
-    static void fillGap(List<ByteBuffer> copies, long from, long to) {
-        long next = from;
-        if (next < to && !copies.isEmpty()) {
-            var last = copies.getLast();
-            long base = last.getLong(0);
-            long delta = to - 1 - base;
-            if (delta < Integer.MAX_VALUE) {
-                last.putInt(LAST_OFFSET_DELTA_POSITION, (int) delta);
-                return;
-            }
-        }
-        while (next < to) {
-            int count = (int) Math.min(to - next, Integer.MAX_VALUE - 1);
-            copies.add(empty(next, count));
-            next += count;
-        }
-    }
-
-    private static ByteBuffer empty(long baseOffset, int offsets) {
-        return ByteBuffer.allocate(HEADER_BYTES)
-                .putLong(0, baseOffset)
-                .putInt(BATCH_LENGTH_POSITION, HEADER_BYTES - LENGTH_PREFIX_BYTES)
-                .put(MAGIC_POSITION, MAGIC)
-                .putInt(LAST_OFFSET_DELTA_POSITION, offsets - 1)
-                .putLong(BASE_TIMESTAMP_POSITION, -1)
-                .putLong(MAX_TIMESTAMP_POSITION, -1);
-    }
-
-    private static ByteBuffer copy(ByteBuffer received, int position, int bytes) {
-        var copy = ByteBuffer.allocate(bytes).put(0, received, position, bytes);
-        int attributes =
-                copy.getShort(ATTRIBUTES_POSITION) & ~(TRANSACTIONAL_MASK | DELETE_HORIZON_MASK);
-        return copy.putShort(ATTRIBUTES_POSITION, (short) attributes);
-    }
-
     /// Returns the base offset of the first fetched batch, which may be below the requested offset.
     static OptionalLong firstOffset(PartitionData fetched) {
         return fetched.records() instanceof MemoryRecords records
                         && records.buffer().remaining() >= HEADER_BYTES
                 ? OptionalLong.of(records.buffer().getLong(records.buffer().position()))
                 : OptionalLong.empty();
-    }
-
-    /// Returns the offset that follows a batch.
-    static long nextOffset(ByteBuffer copy) {
-        return RecordBatch.peek(copy, 0).nextOffset();
-    }
-
-    /// Clears the producer id, epoch and sequence, and recomputes the CRC.
-    static void finalizeBatch(ByteBuffer copy) {
-        copy.putLong(PRODUCER_ID_POSITION, -1)
-                .putShort(PRODUCER_EPOCH_POSITION, (short) -1)
-                .putInt(BASE_SEQUENCE_POSITION, -1);
-        copy.putInt(CRC_POSITION, RecordBatch.peek(copy, 0).computeCrc());
     }
 }

@@ -2,6 +2,7 @@
 package dev.weir.cli.migrate;
 
 import dev.weir.broker.config.HostPort;
+import dev.weir.cli.copy.CommittedOffset;
 import dev.weir.client.TopicPartition;
 import dev.weir.kafka.KafkaApi;
 
@@ -22,12 +23,6 @@ import java.util.TreeSet;
 final class SourceGroupReader {
 
     private final SourceClusterClient cluster;
-
-    /// A committed offset.
-    ///
-    /// @param offset the offset of the next record to consume
-    /// @param metadata the application's commit metadata; may be empty
-    record Committed(long offset, String metadata) {}
 
     SourceGroupReader(SourceClusterClient cluster) {
         this.cluster = cluster;
@@ -60,7 +55,7 @@ final class SourceGroupReader {
     }
 
     /// Returns a group's committed offsets.
-    Map<TopicPartition, Committed> committed(String group) {
+    Map<TopicPartition, CommittedOffset> committed(String group) {
         return cluster.withRetries(
                 () -> {
                     var found =
@@ -87,9 +82,9 @@ final class SourceGroupReader {
                 });
     }
 
-    private static Map<TopicPartition, Committed> offsets(
+    private static Map<TopicPartition, CommittedOffset> offsets(
             String group, OffsetFetchResponseData response) {
-        var offsets = new HashMap<TopicPartition, Committed>();
+        var offsets = new HashMap<TopicPartition, CommittedOffset>();
         for (var topic : response.topics()) {
             for (var each : topic.partitions()) {
                 SourceClusterClient.checkError(each.errorCode(), "for the offsets of " + group);
@@ -97,7 +92,7 @@ final class SourceGroupReader {
                     var metadata = each.metadata() == null ? "" : each.metadata();
                     offsets.put(
                             new TopicPartition(topic.name(), each.partitionIndex()),
-                            new Committed(each.committedOffset(), metadata));
+                            new CommittedOffset(each.committedOffset(), metadata));
                 }
             }
         }

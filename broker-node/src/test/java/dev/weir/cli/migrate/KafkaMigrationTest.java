@@ -8,6 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.broker.TestNode;
 import dev.weir.broker.config.HostPort;
+import dev.weir.cli.copy.CopiedBatches;
 import dev.weir.client.AlterMode;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConfigResource;
@@ -399,8 +400,8 @@ class KafkaMigrationTest {
 
     private static ByteBuffer empty(long baseOffset, int offsets) {
         var batches = new ArrayList<ByteBuffer>();
-        SourceBatchConverter.fillGap(batches, baseOffset, baseOffset + offsets);
-        batches.forEach(SourceBatchConverter::finalizeBatch);
+        CopiedBatches.fillGap(batches, baseOffset, baseOffset + offsets);
+        batches.forEach(CopiedBatches::finalizeBatch);
         return batches.getFirst();
     }
 }
