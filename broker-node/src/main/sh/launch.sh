@@ -15,7 +15,7 @@ case ${1-} in
         heap=512m
         jvm="-XX:CompileThresholdScaling=0.4"
         ;;
-    produce | consume)
+    produce | consume | backup)
         heap=256m
         jvm=
         ;;

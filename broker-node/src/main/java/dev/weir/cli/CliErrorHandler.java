@@ -4,6 +4,7 @@ package dev.weir.cli;
 import dev.weir.broker.BrokerStartException;
 import dev.weir.broker.config.ConfigException;
 import dev.weir.broker.config.TextEscaper;
+import dev.weir.cli.backup.BackupException;
 import dev.weir.cli.migrate.MigrationException;
 import dev.weir.client.ClientException;
 import dev.weir.log.LogException;
@@ -87,6 +88,7 @@ final class CliErrorHandler {
             case MetadataException failure -> text(failure);
             case LogException failure -> text(failure);
             case MigrationException failure -> text(failure);
+            case BackupException failure -> text(failure);
             case ClientException failure -> text(failure) + " (" + failure.reason() + ")";
             case UncheckedIOException failure ->
                     describeIo(Objects.requireNonNull(failure.getCause()));

@@ -152,6 +152,7 @@ public final class Weir implements Callable<Integer>, Subcommand.Group {
                 new Subcommand("log", LogCommand::new),
                 new Subcommand("discard-history", DiscardHistoryCommand::new),
                 new Subcommand("recover-quorum", RecoverQuorumCommand::new),
+                new Subcommand("backup", BackupCommand::new),
                 new Subcommand("migrate", MigrateCommand::new),
                 new Subcommand("bench", BenchCommand::new),
                 new Subcommand("proto", ProtoCommand::new),

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import dev.weir.cli.backup.BackupCreator;
+import dev.weir.cli.backup.BackupDirectory;
+import dev.weir.cli.backup.core.TopicBackup;
+import dev.weir.client.WeirClient;
+import dev.weir.metadata.config.ConfigUnit;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/// The `weir backup create` command, which creates a backup or brings it up to date.
+@Command(
+        name = "create",
+        description = {
+            "Backs up a running cluster to a directory: the topics' configuration, every record at"
+                    + " its offset, and the consumer groups' offsets and configuration.",
+            "If the directory holds a backup of this cluster, only new records are added, and"
+                + " records that the cluster has deleted are dropped. The command can be stopped or"
+                + " killed at any time: the previous backup stays intact, and the next run resumes."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  weir backup create /backups/weir",
+            "  weir backup create /backups/orders --topic orders --topic 'audit-*'",
+            "  weir backup create /backups/weir --exclude 'tmp-*' --prune"
+        })
+final class BackupCreateCommand extends ClientCommand {
+    @Mixin private BackupOptions options = new BackupOptions();
+
+    @Option(
+            names = "--prune",
+            description =
+                    "Remove the former versions of the selected topics, which the backup keeps when"
+                            + " a topic is deleted or diverges.")
+    private boolean prunes;
+
+    @Override
+    void run(WeirClient client) {
+        BackupCreator.Result result;
+        try (var directory = BackupDirectory.openForWriting(options.directory());
+                var progress = new BackupProgressPrinter(err())) {
+            result =
+                    new BackupCreator(client, directory, options.retryTimeout(), progress)
+                            .run(options.filter(), prunes);
+        }
+        var manifest = result.manifest();
+        long topics = manifest.topics().stream().filter(each -> !each.isFormer()).count();
+        long sizeBytes = manifest.topics().stream().mapToLong(TopicBackup::sizeBytes).sum();
+        if (isJsonOutput()) {
+            out().println(
+                            JsonBuilder.object()
+                                    .put("run", manifest.run())
+                                    .put("topics", topics)
+                                    .put("formerTopics", manifest.topics().size() - topics)
+                                    .put("groups", manifest.groups().size())
+                                    .put("sizeBytes", sizeBytes)
+                                    .put("copiedBytes", result.copiedBytes()));
+        } else {
+            out().println(
+                            "backup complete (run: %d, topics: %d, groups: %d, size: %s, copied in this run: %s)"
+                                    .formatted(
+                                            manifest.run(),
+                                            topics,
+                                            manifest.groups().size(),
+                                            ConfigUnit.BYTES.format(sizeBytes),
+                                            ConfigUnit.BYTES.format(result.copiedBytes())));
+        }
+    }
+}

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import dev.weir.cli.backup.BackupDirectory;
+import dev.weir.cli.backup.BackupVerifier;
+import dev.weir.cli.backup.VerifiedTopic;
+import dev.weir.cli.backup.core.BackupManifest;
+import dev.weir.metadata.config.ConfigUnit;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.concurrent.Callable;
+
+/// The `weir backup verify` command, which checks a backup's checksums and lists its contents.
+@Command(
+        name = "verify",
+        mixinStandardHelpOptions = true,
+        description =
+                "Reads a whole backup, checks all checksums, and lists its topics. It needs no"
+                        + " cluster. The exit code is 0 if the backup is intact, and 1 otherwise.",
+        footer = {
+            "",
+            "Examples:",
+            "  weir backup verify /backups/weir",
+            "  weir backup verify /backups/weir --output json"
+        })
+final class BackupVerifyCommand implements Callable<Integer> {
+    @Parameters(paramLabel = "DIR", description = "The backup directory.")
+    private Path path = Path.of("");
+
+    @Option(
+            names = "--output",
+            paramLabel = "text|json",
+            defaultValue = "text",
+            description = "Output format. Default: ${DEFAULT-VALUE}.")
+    private ClientCommand.OutputFormat output = ClientCommand.OutputFormat.TEXT;
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // set by picocli
+    private CommandSpec spec;
+
+    @Override
+    public Integer call() {
+        BackupManifest manifest;
+        List<VerifiedTopic> topics;
+        try (var directory = BackupDirectory.openForReading(path);
+                var progress = new BackupProgressPrinter(spec.commandLine().getErr())) {
+            manifest = directory.requireManifest();
+            topics = new BackupVerifier(directory, progress).verify(manifest.topics());
+        }
+        var out = spec.commandLine().getOut();
+        if (output == ClientCommand.OutputFormat.JSON) {
+            out.println(
+                    JsonBuilder.object()
+                            .put("clusterId", manifest.clusterId())
+                            .put("run", manifest.run())
+                            .put("createdAtMs", manifest.createdAtMs())
+                            .put(
+                                    "topics",
+                                    topics.stream().map(BackupVerifyCommand::json).toList()));
+        } else {
+            print(out, manifest, topics);
+        }
+        out.flush();
+        return 0;
+    }
+
+    private static void print(
+            PrintWriter out, BackupManifest manifest, List<VerifiedTopic> topics) {
+        var table =
+                new TextTable(
+                        "TOPIC", "PARTITIONS", "REPLICAS", "RECORDS", "SIZE", "GROUPS", "AS OF");
+        for (var verified : topics) {
+            var topic = verified.topic();
+            table.add(
+                    topic.label(),
+                    topic.partitions().size(),
+                    topic.replicationFactor(),
+                    verified.records(),
+                    ConfigUnit.BYTES.format(topic.sizeBytes()),
+                    topic.groups().size(),
+                    Instant.ofEpochMilli(topic.capturedAtMs()).truncatedTo(ChronoUnit.SECONDS));
+        }
+        table.print(out);
+        out.println(
+                "the backup is intact (cluster: %s, run: %d, groups: %d)"
+                        .formatted(manifest.clusterId(), manifest.run(), manifest.groups().size()));
+    }
+
+    private static JsonBuilder json(VerifiedTopic verified) {
+        var topic = verified.topic();
+        var configs = JsonBuilder.object();
+        topic.configs().forEach(configs::put);
+        var partitions =
+                topic.partitions().stream()
+                        .map(
+                                each ->
+                                        JsonBuilder.object()
+                                                .put("logStartOffset", each.logStartOffset())
+                                                .put("endOffset", each.endOffset()))
+                        .toList();
+        return JsonBuilder.object()
+                .put("name", topic.label())
+                .put("former", topic.isFormer())
+                .put("capturedAtMs", topic.capturedAtMs())
+                .put("replicationFactor", topic.replicationFactor())
+                .put("records", verified.records())
+                .put("sizeBytes", topic.sizeBytes())
+                .put("configs", configs)
+                .put("partitions", partitions)
+                .put("groups", List.copyOf(topic.groups().keySet()));
+    }
+}

@@ -1,0 +1,260 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.backup;
+
+import dev.weir.cli.backup.RestorePlan.Action;
+import dev.weir.cli.backup.core.TopicBackup;
+import dev.weir.cli.copy.CommittedOffset;
+import dev.weir.cli.copy.GroupOffsets;
+import dev.weir.client.Admin;
+import dev.weir.client.AlterMode;
+import dev.weir.client.ClientException;
+import dev.weir.client.ConfigResource;
+import dev.weir.client.ConfigValue;
+import dev.weir.client.NewTopic;
+import dev.weir.client.TopicChange;
+import dev.weir.client.TopicPartition;
+import dev.weir.client.WeirClient;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
+
+/// One run of `weir backup restore`, which writes a backup into a cluster.
+///
+/// It creates the topics with a temporary configuration, writes the records, commits the group
+/// offsets, and sets the real configuration last. Every step is idempotent, and the only state is
+/// in the cluster ([RestoreMarkers]), so a run can be killed at any time and repeated. Not
+/// thread-safe.
+public final class BackupRestorer {
+    private final WeirClient client;
+    private final Admin admin;
+    private final BackupDirectory directory;
+    private final RestoreOptions options;
+    private final BackupListener listener;
+    private final ClusterRetrier retrier;
+    private final Map<String, List<PartitionRestoreTask>> tasks = new HashMap<>();
+
+    /// Prepares a run.
+    ///
+    /// @param directory only read, and closed by the caller
+    public BackupRestorer(
+            WeirClient client,
+            BackupDirectory directory,
+            RestoreOptions options,
+            BackupListener listener) {
+        this.client = client;
+        this.admin = client.admin();
+        this.directory = directory;
+        this.options = options;
+        this.listener = listener;
+        this.retrier = new ClusterRetrier(options.retryTimeout(), listener);
+    }
+
+    /// Verifies the selected topics of the backup and checks the cluster, without changing
+    /// anything.
+    ///
+    /// @throws BackupException if the backup is damaged, or cannot be restored into this cluster
+    public RestorePlan plan() {
+        var planner = new RestorePlanner(client, directory, options, listener);
+        var plan = planner.plan();
+        var resumed =
+                plan.topics().stream()
+                        .filter(each -> each.action() == Action.RESUME)
+                        .map(RestorePlan.Topic::backup)
+                        .toList();
+        forEachPartition("compare", resumed, PartitionRestoreTask::compare);
+        planner.warnings().forEach(listener::onWarning);
+        return plan;
+    }
+
+    /// Carries out the result of [#plan].
+    ///
+    /// @return the size of the batches that this run wrote, in bytes
+    /// @throws BackupException if the restore fails; another run resumes it
+    public long restore(RestorePlan plan) {
+        var markers = new RestoreMarkers(admin);
+        var incomplete =
+                plan.topics().stream().filter(each -> each.action() != Action.CONFIGURE).toList();
+        var backups = incomplete.stream().map(RestorePlan.Topic::backup).toList();
+        for (var topic : incomplete) {
+            listener.onProgress("creating topic " + topic.backup().name());
+            retrier.run("create topic " + topic.backup().name(), () -> prepare(topic));
+        }
+        retrier.run(
+                "mark the restore as started",
+                () -> markers.write(backups, RestoreMarkers.Stage.COPYING));
+        forEachPartition("restore", backups, PartitionRestoreTask::restore);
+        restoreGroupOffsets(backups);
+        retrier.run(
+                "mark the records as restored",
+                () -> markers.write(backups, RestoreMarkers.Stage.COPIED));
+        plan.groupConfigs()
+                .forEach(
+                        (group, configs) ->
+                                retrier.run(
+                                        "configure group " + group,
+                                        () ->
+                                                admin.alterConfigs(
+                                                        new ConfigResource.Group(group),
+                                                        configs,
+                                                        List.of())));
+        for (var topic : plan.topics()) {
+            listener.onProgress("configuring topic " + topic.backup().name());
+            retrier.run("configure topic " + topic.backup().name(), () -> finish(topic));
+        }
+        retrier.run(
+                "mark the restore as complete",
+                () ->
+                        markers.remove(
+                                plan.topics().stream().map(RestorePlan.Topic::backup).toList()));
+        return tasks.values().stream()
+                .flatMap(List::stream)
+                .mapToLong(PartitionRestoreTask::writtenBytes)
+                .sum();
+    }
+
+    private void prepare(RestorePlan.Topic topic) {
+        var name = topic.backup().name();
+        int partitions = topic.backup().partitions().size();
+        if (topic.action() == Action.CREATE) {
+            try {
+                var _ =
+                        admin.createTopic(
+                                new NewTopic(
+                                        name,
+                                        partitions,
+                                        topic.replicationFactor(),
+                                        topic.temporaryConfigs()),
+                                false);
+                return;
+            } catch (ClientException.Rejected e) {
+                // An earlier attempt with an unknown outcome may have created the topic.
+                if (!e.reason().equals("TOPIC_EXISTS")) {
+                    throw e;
+                }
+            }
+        }
+        int newPartitions = admin.partitionsFor(name).size() < partitions ? partitions : 0;
+        var _ =
+                admin.alterTopic(
+                        name,
+                        new TopicChange(newPartitions, topic.temporaryConfigs(), List.of()),
+                        false);
+    }
+
+    /// Runs a step for all partitions of existing topics, and passes it the topic's ID in the
+    /// cluster.
+    private void forEachPartition(
+            String verb, List<TopicBackup> topics, BiConsumer<PartitionRestoreTask, String> step) {
+        var ids = new HashMap<String, String>();
+        var all = new ArrayList<PartitionRestoreTask>();
+        for (var topic : topics) {
+            ids.put(
+                    topic.name(),
+                    retrier.call(
+                                    "describe topic " + topic.name(),
+                                    () -> admin.describeTopic(topic.name()))
+                            .id());
+            all.addAll(
+                    tasks.computeIfAbsent(
+                            topic.name(),
+                            _ ->
+                                    IntStream.range(0, topic.partitions().size())
+                                            .mapToObj(
+                                                    i ->
+                                                            new PartitionRestoreTask(
+                                                                    client,
+                                                                    directory,
+                                                                    new TopicPartition(
+                                                                            topic.name(), i),
+                                                                    topic.partitions().get(i)))
+                                            .toList()));
+        }
+        long totalBytes = topics.stream().mapToLong(TopicBackup::sizeBytes).sum();
+        ParallelTasks.run(
+                all,
+                task ->
+                        retrier.run(
+                                verb + " " + task.partition(),
+                                task::restoredBytes,
+                                () ->
+                                        step.accept(
+                                                task,
+                                                Objects.requireNonNull(
+                                                        ids.get(task.partition().topic())))),
+                finished ->
+                        listener.onProgress(
+                                "%sd %,d of %,d MB, %,d of %,d partitions complete"
+                                        .formatted(
+                                                verb,
+                                                all.stream()
+                                                                .mapToLong(
+                                                                        PartitionRestoreTask
+                                                                                ::restoredBytes)
+                                                                .sum()
+                                                        / 1_000_000,
+                                                totalBytes / 1_000_000,
+                                                finished,
+                                                all.size())));
+    }
+
+    private void restoreGroupOffsets(List<TopicBackup> topics) {
+        var byGroup = new TreeMap<String, Map<TopicPartition, CommittedOffset>>();
+        for (var topic : topics) {
+            topic.groups()
+                    .forEach(
+                            (group, offsets) ->
+                                    offsets.forEach(
+                                            (partition, committed) ->
+                                                    byGroup.computeIfAbsent(
+                                                                    group, _ -> new HashMap<>())
+                                                            .put(
+                                                                    new TopicPartition(
+                                                                            topic.name(),
+                                                                            partition),
+                                                                    committed)));
+        }
+        var target = new GroupOffsets(admin);
+        byGroup.forEach(
+                (group, offsets) -> {
+                    listener.onProgress("restoring group " + group);
+                    if (retrier.call(
+                            "restore the offsets of group " + group,
+                            () -> target.advance(group, offsets))) {
+                        listener.onWarning(
+                                "group %s is ahead of the backup in some partitions: its higher offsets were kept"
+                                        .formatted(group));
+                    }
+                });
+    }
+
+    /// Replaces the temporary configuration by the real one.
+    private void finish(RestorePlan.Topic topic) {
+        var name = topic.backup().name();
+        // The temporary keys are named explicitly, because the node that describes the topic may
+        // lag.
+        var removed = new TreeSet<>(topic.temporaryConfigs().keySet());
+        admin.describeConfigs(new ConfigResource.Topic(name)).stream()
+                .filter(each -> each.source().equals("topic"))
+                .map(ConfigValue::name)
+                .forEach(removed::add);
+        removed.removeAll(topic.configs().keySet());
+        var altered =
+                admin.alterTopic(
+                        name,
+                        new TopicChange(0, topic.configs(), List.copyOf(removed)),
+                        AlterMode.ALLOW_DELETION);
+        long expired = altered.deletionPlan().getTotal().getRecords();
+        if (expired > 0) {
+            listener.onWarning(
+                    "retention is about to delete %,d restored records of topic %s: to keep them, delete the topic and restore it with --config retention.ms=-1 --config retention.bytes=-1"
+                            .formatted(expired, name));
+        }
+    }
+}

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.backup;
+
+import dev.weir.cli.backup.core.PartitionBackup;
+import dev.weir.cli.copy.CopiedBatches;
+import dev.weir.client.StartPosition;
+import dev.weir.client.StoredBatchReader;
+import dev.weir.client.TopicPartition;
+import dev.weir.client.WeirClient;
+import dev.weir.record.RecordBatch;
+import dev.weir.record.RecordBatches;
+
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// Restores the records of one partition.
+///
+/// The cluster accepts a batch only at its log end offset, so no batch is stored twice. Records
+/// that this task has not seen acknowledged, such as those of a killed restore, are compared with
+/// the backup before it continues. One thread at a time runs the task, and any thread may read its
+/// progress.
+final class PartitionRestoreTask {
+    /// The number of bytes after which the task waits for acknowledgements. It bounds how much has
+    /// to be compared after a failure.
+    private static final long FLUSH_BYTES = 8 << 20;
+
+    private final WeirClient client;
+    private final BackupDirectory directory;
+    private final TopicPartition partition;
+    private final PartitionBackup backup;
+    private final AtomicLong restoredBytes = new AtomicLong();
+    private long writtenBytes;
+
+    /// The offset below which the cluster is known to have the backup's records.
+    private long confirmedOffset;
+
+    PartitionRestoreTask(
+            WeirClient client,
+            BackupDirectory directory,
+            TopicPartition partition,
+            PartitionBackup backup) {
+        this.client = client;
+        this.directory = directory;
+        this.partition = partition;
+        this.backup = backup;
+    }
+
+    TopicPartition partition() {
+        return partition;
+    }
+
+    /// Returns the size of the batches that are known to be in the cluster.
+    long restoredBytes() {
+        return restoredBytes.get();
+    }
+
+    /// Returns the size of the batches that this task wrote and saw acknowledged. Call it only
+    /// after the task has finished.
+    long writtenBytes() {
+        return writtenBytes;
+    }
+
+    /// Checks that the partition holds a prefix of the backup. Changes nothing.
+    ///
+    /// @throws BackupException if it holds any other record
+    void compare(String topicId) {
+        try (var reader = client.storedBatchReader(partition, topicId)) {
+            var bounds = reader.bounds();
+            if (bounds.highWatermark() > backup.endOffset()
+                    || bounds.logStartOffset() > backup.logStartOffset()) {
+                throw differsAt(
+                        bounds.highWatermark() > backup.endOffset()
+                                ? backup.endOffset()
+                                : backup.logStartOffset());
+            }
+            confirmedOffset =
+                    Math.clamp(confirmedOffset, bounds.logStartOffset(), bounds.highWatermark());
+            if (confirmedOffset < bounds.highWatermark()) {
+                compare(reader, bounds.highWatermark());
+            }
+        }
+    }
+
+    private void compare(StoredBatchReader reader, long endOffset) {
+        reader.seek(confirmedOffset);
+        try (var source = new RestoreBatchSource(directory, backup, confirmedOffset)) {
+            while (confirmedOffset < endOffset) {
+                for (var found : RecordBatches.in(reader.next().batches())) {
+                    var expected = source.next();
+                    if (expected == null || !hasSameRecords(RecordBatch.at(expected, 0), found)) {
+                        throw differsAt(confirmedOffset);
+                    }
+                    confirmedOffset = found.nextOffset();
+                    restoredBytes.addAndGet(found.sizeBytes());
+                }
+            }
+        }
+    }
+
+    private static boolean hasSameRecords(RecordBatch expected, RecordBatch found) {
+        return found.baseOffset() == expected.baseOffset()
+                && found.nextOffset() == expected.nextOffset()
+                && found.baseTimestampMs() == expected.baseTimestampMs()
+                && found.records().equals(expected.records());
+    }
+
+    private BackupException differsAt(long offset) {
+        return new BackupException(
+                "%s differs from the backup at offset %d, so another client has changed it during the restore: stop that client, delete the topic, and restore again"
+                        .formatted(partition, offset));
+    }
+
+    /// Writes the missing batches, and sets the log start offset.
+    ///
+    /// @throws ClientException if the cluster fails; calling the method again resumes
+    void restore(String topicId) {
+        compare(topicId);
+        try (var source = new RestoreBatchSource(directory, backup, confirmedOffset);
+                var writer = client.offsetPreservingWriter(partition)) {
+            long unconfirmedBytes = 0;
+            for (var batch = source.next(); batch != null; batch = source.next()) {
+                long endOffset = CopiedBatches.nextOffset(batch);
+                unconfirmedBytes += batch.remaining();
+                writer.send(partition, batch);
+                if (unconfirmedBytes >= FLUSH_BYTES || endOffset == backup.endOffset()) {
+                    writer.flush();
+                    confirmedOffset = endOffset;
+                    writtenBytes += unconfirmedBytes;
+                    restoredBytes.addAndGet(unconfirmedBytes);
+                    unconfirmedBytes = 0;
+                }
+            }
+        }
+        if (backup.logStartOffset() > 0) {
+            var failure =
+                    client.admin()
+                            .deleteRecords(
+                                    Map.of(partition, StartPosition.at(backup.logStartOffset())))
+                            .getFirst()
+                            .failure();
+            if (failure != null) {
+                throw failure;
+            }
+        }
+    }
+}

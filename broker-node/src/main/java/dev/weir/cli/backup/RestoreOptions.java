@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.backup;
+
+import dev.weir.cli.copy.TopicFilter;
+
+import java.time.Duration;
+import java.util.Map;
+
+/// The choices of the operator for a restore.
+///
+/// @param filter selects topics by [dev.weir.cli.backup.core.TopicBackup#label]
+/// @param replicationFactor the replication factor of all new topics, or 0 for that in the backup
+/// @param configs configuration values that replace those in the backup, for all selected topics
+/// @param retryTimeout how long the cluster may fail an operation before the restore fails
+public record RestoreOptions(
+        TopicFilter filter,
+        int replicationFactor,
+        Map<String, String> configs,
+        Duration retryTimeout) {}

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.backup;
+
+import dev.weir.cli.backup.core.TopicBackup;
+import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.record.RecordBatchFormat;
+
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/// The changes that a restore makes. All of them have been checked against the cluster.
+///
+/// @param topics sorted by name
+/// @param groupConfigs the configuration overrides to set, by group
+public record RestorePlan(List<Topic> topics, Map<String, Map<String, String>> groupConfigs) {
+
+    /// The way in which a topic is restored.
+    public enum Action {
+        /// The topic does not exist.
+        CREATE,
+        /// The topic exists and has never had records.
+        FILL,
+        /// An interrupted restore has written some of the records.
+        RESUME,
+        /// An interrupted restore has written everything but the configuration.
+        CONFIGURE
+    }
+
+    /// The plan for one topic.
+    ///
+    /// @param configs the overrides that the topic has after the restore
+    public record Topic(
+            VerifiedTopic verified,
+            Action action,
+            int replicationFactor,
+            Map<String, String> configs) {
+        /// Returns the topic's backup.
+        public TopicBackup backup() {
+            return verified.topic();
+        }
+
+        /// Returns the overrides that the topic has while its records are written. Nothing is
+        /// deleted or compacted, no batch is too large or gets a new timestamp, and DeleteRecords
+        /// is allowed.
+        Map<String, String> temporaryConfigs() {
+            var temporary = new TreeMap<>(configs);
+            temporary.put(ConfigKeys.CLEANUP_POLICY.name(), ConfigKeys.DELETE);
+            temporary.put(ConfigKeys.RETENTION_MS.name(), "-1");
+            temporary.put(ConfigKeys.RETENTION_BYTES.name(), "-1");
+            temporary.put(ConfigKeys.TIMESTAMP_TYPE.name(), "CreateTime");
+            temporary.put(
+                    ConfigKeys.MAX_MESSAGE_BYTES.name(),
+                    String.valueOf(
+                            Math.max(verified.maxBatchBytes(), RecordBatchFormat.HEADER_BYTES)));
+            return temporary;
+        }
+    }
+
+    /// Returns the sorted names of the groups whose offsets or configuration are restored.
+    public SortedSet<String> groups() {
+        var groups = new TreeSet<>(groupConfigs.keySet());
+        topics.forEach(topic -> groups.addAll(topic.backup().groups().keySet()));
+        return groups;
+    }
+}

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.backup.core;
+
+import dev.weir.record.RecordBatch;
+
+/// Identifies the last batch of a partition's backup, to find out later whether the cluster's log
+/// still continues from it.
+///
+/// @param endOffset the offset after the batch
+public record BatchFingerprint(
+        long baseOffset, long endOffset, int leaderEpoch, int recordCount, int crc) {
+
+    /// How the cluster's log relates to the backed-up batches.
+    public enum Continuity {
+        /// The log continues from the batch.
+        CONTINUES,
+        /// The log has other records at the batch's offsets.
+        DIVERGED,
+        /// Compaction has removed the batch, and a later leader wrote the next one.
+        UNKNOWN
+    }
+
+    /// Returns the fingerprint of a batch.
+    public static BatchFingerprint of(RecordBatch batch) {
+        return new BatchFingerprint(
+                batch.baseOffset(),
+                batch.nextOffset(),
+                batch.leaderEpoch(),
+                batch.recordCount(),
+                batch.crc());
+    }
+
+    /// Compares this batch with the first one that the cluster returns for its last offset.
+    ///
+    /// A leader never truncates its own log, so two logs that have a batch of the same leader epoch
+    /// at an offset are equal up to that offset (KIP-101). Compaction keeps a batch's offset range
+    /// and epoch, and only removes records.
+    public Continuity compareWith(BatchFingerprint found) {
+        if (found.baseOffset >= endOffset) {
+            return found.leaderEpoch == leaderEpoch ? Continuity.CONTINUES : Continuity.UNKNOWN;
+        }
+        boolean isSameBatch =
+                found.baseOffset == baseOffset
+                        && found.endOffset == endOffset
+                        && found.leaderEpoch == leaderEpoch
+                        && (found.recordCount != recordCount || found.crc == crc);
+        return isSameBatch ? Continuity.CONTINUES : Continuity.DIVERGED;
+    }
+}

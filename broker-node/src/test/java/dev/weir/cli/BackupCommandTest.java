@@ -1,0 +1,697 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import static dev.weir.cli.KafkaTopicFixture.dump;
+import static dev.weir.cli.KafkaTopicFixture.produce;
+import static dev.weir.cli.KafkaTopicFixture.record;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.gson.JsonParser;
+import com.google.protobuf.ByteString;
+
+import dev.weir.api.v1.AppendRequest;
+import dev.weir.api.v1.ListTopicsRequest;
+import dev.weir.api.v1.MetadataServiceGrpc;
+import dev.weir.api.v1.ProduceServiceGrpc;
+import dev.weir.broker.TestNode;
+import dev.weir.broker.config.HostPort;
+import dev.weir.cli.backup.BackupDirectory;
+import dev.weir.cli.backup.BackupRestorer;
+import dev.weir.cli.backup.RestoreOptions;
+import dev.weir.cli.copy.CommittedOffset;
+import dev.weir.cli.copy.GroupOffsets;
+import dev.weir.cli.copy.TopicFilter;
+import dev.weir.cli.migrate.KafkaMigration;
+import dev.weir.cli.migrate.SourceSecurityConfig;
+import dev.weir.client.AlterMode;
+import dev.weir.client.ConfigResource;
+import dev.weir.client.ConfigValue;
+import dev.weir.client.ConnectionConfig;
+import dev.weir.client.ConsumerConfig;
+import dev.weir.client.GroupListing;
+import dev.weir.client.NewTopic;
+import dev.weir.client.StartPosition;
+import dev.weir.client.TopicChange;
+import dev.weir.client.TopicListing;
+import dev.weir.client.TopicPartition;
+import dev.weir.client.WeirClient;
+import dev.weir.client.net.ClusterIdHeader;
+import dev.weir.log.checkpoint.ChecksummedFrame;
+import dev.weir.record.Compression;
+import dev.weir.record.RecordBatchBuilder;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.protobuf.StatusProto;
+import io.grpc.stub.MetadataUtils;
+
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/// Tests `weir backup` and the procedures of `docs/guides/backup.md` between two single-node
+/// clusters. Each test uses its own topics.
+@Tag("long")
+@Timeout(120)
+class BackupCommandTest {
+    @TempDir private static Path nodes;
+    private static TestNode sourceNode;
+    private static TestNode targetNode;
+    private static WeirClient source;
+    private static WeirClient target;
+    private static String from;
+    private static String to;
+
+    @TempDir private Path backup;
+
+    @BeforeAll
+    static void start() {
+        sourceNode =
+                TestNode.start(
+                        nodes.resolve("source"), Map.of("log.retention.check.interval.ms", "100"));
+        targetNode =
+                TestNode.start(
+                        nodes.resolve("target"), Map.of("log.retention.check.interval.ms", "100"));
+        from = "127.0.0.1:" + sourceNode.node().port();
+        to = "127.0.0.1:" + targetNode.node().port();
+        source = WeirClient.connect(from);
+        target = WeirClient.connect(to);
+    }
+
+    @AfterAll
+    static void stop() {
+        source.close();
+        target.close();
+        sourceNode.close();
+        targetNode.close();
+    }
+
+    private static TopicPartition topic(String name, int partitions, Map<String, String> configs) {
+        source.admin().createTopic(new NewTopic(name, partitions, 1, configs), false);
+        return new TopicPartition(name, 0);
+    }
+
+    private static void fill(String topic, int partition, int count, int valueBytes) {
+        produce(from, "none", count, i -> record(topic, partition, i, valueBytes));
+    }
+
+    private CliRunResult create(String options) {
+        return CliRunResult.of("backup create " + backup + " --bootstrap " + from + " " + options);
+    }
+
+    private CliRunResult restore(String options) {
+        return CliRunResult.of("backup restore " + backup + " --bootstrap " + to + " " + options);
+    }
+
+    private CliRunResult verify() {
+        return CliRunResult.of("backup verify " + backup);
+    }
+
+    private static long number(CliRunResult result, String field) {
+        return JsonParser.parseString(result.succeeded()).getAsJsonObject().get(field).getAsLong();
+    }
+
+    private static Map<String, String> overrides(WeirClient client, String topic) {
+        return client.admin().describeTopic(topic).configs().stream()
+                .filter(each -> each.source().equals("topic"))
+                .collect(Collectors.toMap(ConfigValue::name, ConfigValue::value));
+    }
+
+    private static Map<TopicPartition, CommittedOffset> committed(WeirClient client, String group) {
+        return new GroupOffsets(client.admin()).committed(group);
+    }
+
+    private static long endOffset(WeirClient client, String topic) {
+        return client.admin()
+                .describeTopic(topic)
+                .partitions()
+                .getFirst()
+                .highWatermark()
+                .orElse(0);
+    }
+
+    private static void assertRestored(String topic) {
+        assertThat(dump(to, topic)).isEqualTo(dump(from, topic));
+        assertThat(overrides(target, topic)).isEqualTo(overrides(source, topic));
+    }
+
+    private static void assertRefused(Supplier<CliRunResult> command, String... texts) {
+        var before = target.admin().listTopics(false);
+        var result = command.get();
+        assertThat(result.exitCode()).as(result.out()).isEqualTo(1);
+        assertThat(result.err()).hasLineCount(1).startsWith("error: ").contains(texts);
+        assertThat(target.admin().listTopics(false)).isEqualTo(before);
+    }
+
+    private static void await(BooleanSupplier condition) {
+        long deadlineNs = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+        while (!condition.getAsBoolean()) {
+            assertThat(System.nanoTime() - deadlineNs).as("timed out").isNegative();
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
+        }
+    }
+
+    private List<Path> segments() throws IOException {
+        try (var files = Files.list(backup.resolve("segments"))) {
+            return files.toList();
+        }
+    }
+
+    @Test
+    void restoresPartitionsConfigsAndGroupPositions() {
+        var first =
+                topic("seven", 7, Map.of("cleanup.policy", "compact", "segment.bytes", "2097152"));
+        fill("seven", 0, 100, 10);
+        source.admin().alterGroupOffsets("half", Map.of(first, 50L), Map.of(first, "nöte"));
+        source.admin().alterGroupOffsets("ahead", Map.of(first, 500L));
+        source.admin()
+                .alterConfigs(
+                        new ConfigResource.Group("half"),
+                        Map.of("consumer.session.timeout.ms", "9000"),
+                        List.of());
+
+        var created = create("--topic seven");
+        assertThat(created.succeeded()).startsWith("backup complete (run: 1, topics: 1, groups: 2");
+        assertThat(created.err())
+                .contains("group ahead has committed offsets beyond the end of topic seven");
+        assertThat(verify().succeeded())
+                .containsPattern("seven +7 +1 +100 ")
+                .contains("the backup is intact");
+        assertThat(restore("--dry-run").succeeded()).containsPattern("seven +7 +1 +100 .* create");
+        assertThat(target.admin().listTopics(false))
+                .extracting(TopicListing::name)
+                .doesNotContain("seven");
+        assertThat(restore("").succeeded())
+                .contains("restore complete (topics: 1, groups: 2, records: 100)");
+
+        assertRestored("seven");
+        assertThat(committed(target, "half"))
+                .isEqualTo(Map.of(first, new CommittedOffset(50, "nöte")));
+        assertThat(committed(target, "ahead").get(first).offset()).isEqualTo(100);
+        assertThat(target.admin().describeConfigs(new ConfigResource.Group("half")))
+                .anyMatch(each -> each.value().equals("9000"));
+        try (var consumer = target.consumer(ConsumerConfig.of("half", "seven"))) {
+            var offsets = new ArrayList<Long>();
+            await(
+                    () -> {
+                        consumer.poll(Duration.ofMillis(50))
+                                .forEach(each -> offsets.add(each.offset()));
+                        return !offsets.isEmpty();
+                    });
+            assertThat(offsets).startsWith(50L);
+        }
+    }
+
+    @Test
+    void preservesNullsCodecsTimestampsLargeBatchesAndLogStartOffsets() {
+        var first = topic("kinds", 4, Map.of("max.message.bytes", "3000000"));
+        for (var codec : List.of("none", "gzip", "snappy", "lz4", "zstd")) {
+            produce(
+                    from,
+                    codec,
+                    20,
+                    i -> {
+                        var record =
+                                new ProducerRecord<>(
+                                        "kinds",
+                                        i % 2,
+                                        i % 3 == 0 ? null : new byte[i % 3 - 1],
+                                        i % 5 == 0 ? null : new byte[i % 5 - 1]);
+                        record.headers().add("null", null).add("empty", new byte[0]);
+                        return record;
+                    });
+        }
+        fill("kinds", 2, 1, 2_000_000);
+        source.admin()
+                .alterTopic(
+                        "kinds", new TopicChange(0, Map.of(), List.of("max.message.bytes")), false);
+        source.admin()
+                .deleteRecords(
+                        Map.of(
+                                first,
+                                StartPosition.at(13),
+                                new TopicPartition("kinds", 1),
+                                StartPosition.LATEST));
+        topic("kinds-stamped", 1, Map.of("message.timestamp.type", "LogAppendTime"));
+        fill("kinds-stamped", 0, 5, 10);
+
+        create("--topic kinds*").succeeded();
+        restore("").succeeded();
+
+        assertRestored("kinds");
+        assertRestored("kinds-stamped");
+        assertThat(dump(to, "kinds"))
+                .contains("kinds-0 from 13 to 50", "kinds-1 from 50 to 50", "kinds-3 from 0 to 0");
+    }
+
+    @Test
+    void newProducerWithIdOfRestoredBatchesIsNoDuplicate() {
+        topic("ids", 1, Map.of());
+        var builder = new RecordBatchBuilder(Compression.NONE, 1_000).producer(0, (short) 0, 0);
+        builder.tryAppend(System.currentTimeMillis(), new byte[1], new byte[1], List.of());
+        var request =
+                AppendRequest.newBuilder()
+                        .setPartition(0)
+                        .setRecordBatch(ByteString.copyFrom(builder.build()));
+        request.getTopicBuilder().setName("ids");
+        ProduceServiceGrpc.newBlockingStub(sourceNode.channel()).append(request.build());
+        create("--topic ids").succeeded();
+        restore("").succeeded();
+
+        var receipt =
+                ProduceServiceGrpc.newBlockingStub(targetNode.channel())
+                        .append(request.build())
+                        .getReceipts(0);
+
+        assertThat(receipt.getDuplicate()).isFalse();
+        assertThat(receipt.getBaseOffset()).isEqualTo(1);
+    }
+
+    @Test
+    void restoredClusterKeepsItsIdAndIsRefusedAsSourceOfSameDirectory() {
+        topic("identity", 1, Map.of());
+        var targetId = target.admin().serverInfo().clusterId();
+        create("--topic identity").succeeded();
+        restore("").succeeded();
+
+        assertThat(target.admin().serverInfo().clusterId())
+                .isEqualTo(targetId)
+                .isNotEqualTo(source.admin().serverInfo().clusterId());
+        assertRefused(
+                () -> CliRunResult.of("backup create " + backup + " --bootstrap " + to),
+                "holds a backup of cluster",
+                "but this is cluster " + targetId);
+        var headers = new Metadata();
+        headers.put(ClusterIdHeader.KEY, source.admin().serverInfo().clusterId());
+        var oldClient =
+                MetadataServiceGrpc.newBlockingStub(targetNode.channel())
+                        .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
+        assertThatThrownBy(() -> oldClient.listTopics(ListTopicsRequest.getDefaultInstance()))
+                .satisfies(
+                        e ->
+                                assertThat(StatusProto.fromThrowable(e).toString())
+                                        .contains("WRONG_CLUSTER"));
+    }
+
+    @Test
+    void laterRunAddsOnlyNewRecordsAndFollowsGrowthAndDeletion() throws IOException {
+        var first = topic("growing", 2, Map.of());
+        fill("growing", 0, 100, 1_000);
+        fill("growing", 1, 100, 1_000);
+        create("--topic growing").succeeded();
+        assertThat(number(create("--topic growing --output json"), "copiedBytes")).isZero();
+
+        fill("growing", 0, 10, 1_000);
+        source.admin().deleteRecords(Map.of(first, StartPosition.at(105)));
+        source.admin()
+                .alterTopic(
+                        "growing",
+                        new TopicChange(3, Map.of("retention.ms", "-1"), List.of()),
+                        false);
+        fill("growing", 1, 1, 1_000);
+        fill("growing", 2, 1, 1_000);
+        var third = create("--topic growing --output json");
+
+        assertThat(number(third, "copiedBytes")).isLessThan(15_000);
+        assertThat(third.err())
+                .contains(
+                        "growing-0: offsets 100 to 104 were deleted from the cluster before they"
+                                + " were backed up");
+        assertThat(segments()).hasSize(3);
+        restore("").succeeded();
+        assertRestored("growing");
+    }
+
+    @Test
+    void keepsDeletedAndRecreatedTopicsAsFormerVersionsUntilPruned() throws IOException {
+        var gone = topic("old-gone", 1, Map.of());
+        topic("old-again", 1, Map.of());
+        fill("old-gone", 0, 10, 10);
+        fill("old-again", 0, 10, 10);
+        source.admin().alterGroupOffsets("old", Map.of(gone, 4L));
+        var records = dump(from, "old-gone");
+        create("--topic old-*").succeeded();
+        source.admin().deleteTopic("old-gone");
+        source.admin().deleteTopic("old-again");
+        topic("old-again", 1, Map.of());
+        fill("old-again", 0, 15, 20);
+
+        assertThat(create("--topic old-*").err()).contains("as old-again@1", "as old-gone@1");
+
+        assertRefused(() -> restore("--topic old-gone"), "--topic old-gone@1");
+        assertRefused(
+                () -> restore("--topic old-again --topic old-again@1"),
+                "versions of the same topic");
+        assertThat(restore("").succeeded()).contains("topics: 1,");
+        assertRestored("old-again");
+        restore("--topic old-gone@1").succeeded();
+        assertThat(dump(to, "old-gone")).isEqualTo(records);
+        assertThat(committed(target, "old").get(gone).offset()).isEqualTo(4);
+        assertThat(number(create("--topic old-* --prune --output json"), "formerTopics")).isZero();
+        assertThat(segments()).hasSize(1);
+    }
+
+    @Test
+    void keyWhoseTombstoneWasCompactedAwayBetweenRunsIsNotRestored() {
+        topic(
+                "table",
+                1,
+                Map.of(
+                        "cleanup.policy",
+                        "compact",
+                        "delete.retention.ms",
+                        "0",
+                        "segment.bytes",
+                        "1048576"));
+        fill("table", 0, 10, 10);
+        create("--topic table").succeeded();
+        produce(from, "none", 1, _ -> new ProducerRecord<>("table", 0, "k7".getBytes(UTF_8), null));
+        await(
+                () -> {
+                    produce(from, "none", 12, i -> record("table", 0, i % 3, 100_000));
+                    return dump(from, "table").stream().noneMatch(line -> line.contains("'k7'"));
+                });
+        // Stop compaction from changing the source during the comparison.
+        source.admin()
+                .alterTopic(
+                        "table",
+                        new TopicChange(0, Map.of("min.compaction.lag.ms", "3600000"), List.of()),
+                        false);
+
+        create("--topic table").succeeded();
+        restore("").succeeded();
+
+        assertThat(dump(to, "table"))
+                .noneMatch(line -> line.contains("'k7'"))
+                .containsAll(dump(from, "table"));
+    }
+
+    @Test
+    void refusesDamagedOrNewerBackupBeforeChangingAnything() throws IOException {
+        topic("damaged", 1, Map.of());
+        topic("damaged-not", 1, Map.of());
+        fill("damaged", 0, 10, 100);
+        create("--topic damaged*").succeeded();
+        var segment = segments().getFirst();
+        var bytes = Files.readAllBytes(segment);
+
+        Files.write(segment, Arrays.copyOf(bytes, bytes.length - 1));
+        assertRefused(() -> restore(""), "topic damaged", "truncated");
+        assertRefused(() -> create("--topic damaged*"), "truncated");
+        bytes[bytes.length - 1] ^= 1;
+        Files.write(segment, bytes);
+        assertRefused(() -> restore(""), "corrupt");
+        assertRefused(this::verify, "corrupt");
+        Files.delete(segment);
+        assertRefused(() -> restore(""), "missing");
+        restore("--exclude damaged").succeeded();
+        Files.write(
+                backup.resolve("backup.manifest"), ChecksummedFrame.encode("BKUP", 2, new byte[1]));
+        assertRefused(() -> restore(""), "has backup format 2");
+        assertRefused(() -> create("--topic damaged*"), "has backup format 2");
+    }
+
+    @Test
+    void refusesUnsuitableTargetBeforeChangingAnything() {
+        var first = topic("busy", 2, Map.of("retention.ms", "-1"));
+        topic("busy-not", 1, Map.of());
+        fill("busy", 0, 10, 10);
+        source.admin().alterGroupOffsets("active", Map.of(first, 5L));
+        assertRefused(() -> create("--topic no-such-topic"), "there is no topic no-such-topic");
+        create("--topic busy*").succeeded();
+
+        assertRefused(
+                () -> restore("--topic no-such-topic"), "the backup has no topic no-such-topic");
+        assertRefused(() -> restore("--replication-factor 2"), "lower --replication-factor");
+        assertRefused(() -> restore("--config retention.ms=soon"), "INVALID_CONFIG");
+        target.admin().createTopic(NewTopic.of("busy", 3), false);
+        assertRefused(() -> restore(""), "has 3 partitions, but 2 in the backup");
+        target.admin().deleteTopic("busy");
+        target.admin().createTopic(new NewTopic("busy", 1, 1, Map.of("segment.ms", "5000")), false);
+        try (var _ = target.consumer(ConsumerConfig.of("active", "busy"))) {
+            await(
+                    () ->
+                            target.admin().listGroups().stream()
+                                    .anyMatch(
+                                            each ->
+                                                    each.groupId().equals("active")
+                                                            && each.memberCount() > 0));
+            assertRefused(() -> restore(""), "group active has 1 active member");
+        }
+        restore("").succeeded();
+        assertRestored("busy");
+
+        assertRefused(() -> restore(""), "topic busy is not empty");
+        assertRefused(
+                () -> CliRunResult.of("backup restore " + backup + " --bootstrap " + from),
+                "topic busy is not empty");
+        // The restore keeps no state that would prevent the next one.
+        target.admin().deleteTopic("busy");
+        restore("--topic busy").succeeded();
+        assertRestored("busy");
+    }
+
+    @Test
+    void warnsAboutRetentionAndKeepsOldRecordsOnRequest() {
+        topic("expired", 1, Map.of("retention.ms", "-1"));
+        produce(
+                from,
+                "none",
+                10,
+                i -> new ProducerRecord<>("expired", 0, 1_000L + i, new byte[1], new byte[1]));
+        create("--topic expired").succeeded();
+
+        assertThat(restore("--config retention.ms=1d --dry-run").err())
+                .contains("older than its retention.ms of 1d", "--config retention.ms=-1");
+        assertThat(restore("--config retention.ms=1d").err())
+                .contains("retention is about to delete 10 restored records");
+        target.admin().deleteTopic("expired");
+        assertThat(restore("").err()).isEmpty();
+        assertRestored("expired");
+    }
+
+    @Test
+    void sourceDefaultThatDiffersFromTargetBecomesOverride() {
+        topic("inherits", 1, Map.of());
+        var cluster = new ConfigResource.Cluster();
+        source.admin().alterConfigs(cluster, Map.of("retention.ms", "-1"), List.of());
+        try {
+            create("--topic inherits").succeeded();
+        } finally {
+            source.admin()
+                    .alterConfigs(
+                            cluster, Map.of(), List.of("retention.ms"), AlterMode.ALLOW_DELETION);
+        }
+
+        assertThat(restore("").err()).contains("gets the overrides {retention.ms=-1}");
+        assertThat(overrides(target, "inherits")).isEqualTo(Map.of("retention.ms", "-1"));
+    }
+
+    private Process spawn(String arguments) throws IOException {
+        var command =
+                new ArrayList<>(
+                        List.of(
+                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                                "-XX:TieredStopAtLevel=1",
+                                "-XX:+UseSerialGC",
+                                "-Xmx48m",
+                                "-cp",
+                                System.getProperty("java.class.path"),
+                                Weir.class.getName()));
+        command.addAll(List.of(arguments.split(" ")));
+        return new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                .start();
+    }
+
+    private boolean hasCheckpointedMegabytes() {
+        try {
+            var text = new String(Files.readAllBytes(backup.resolve("backup.checkpoint")), UTF_8);
+            return Pattern.compile("\"sizeBytes\":\\d{7}").matcher(text).find();
+        } catch (IOException _) {
+            return false;
+        }
+    }
+
+    @Test
+    void killedCreateAndKilledRestoreResume() throws Exception {
+        topic("killed", 1, Map.of());
+        fill("killed", 0, 10, 10);
+        create("--topic killed").succeeded();
+        fill("killed", 0, 160, 100_000);
+
+        try (var proxy = new PausingProxy(sourceNode.node().port(), 12_000_000)) {
+            var process = spawn("backup create " + backup + " --topic killed" + proxy.options());
+            try {
+                await(this::hasCheckpointedMegabytes);
+                assertRefused(() -> create("--topic killed"), "is in use by another");
+                assertRefused(() -> restore(""), "is in use by another");
+            } finally {
+                process.destroyForcibly().waitFor();
+            }
+        }
+        assertThat(verify().succeeded()).containsPattern("killed +1 +1 +10 ");
+        assertThat(number(create("--topic killed --output json"), "copiedBytes"))
+                .isBetween(1L, 8_000_000L);
+
+        try (var proxy = new PausingProxy(targetNode.node().port(), 9_000_000)) {
+            var process = spawn("backup restore " + backup + proxy.options());
+            try {
+                proxy.paused().get(1, TimeUnit.MINUTES);
+                await(() -> endOffset(target, "killed") > 50);
+            } finally {
+                process.destroyForcibly().waitFor();
+            }
+        }
+        assertThat(number(restore("--output json"), "writtenBytes")).isBetween(1L, 12_000_000L);
+        assertRestored("killed");
+        assertThat(target.admin().listGroups())
+                .extracting(GroupListing::groupId)
+                .doesNotContain("weir-backup-restore");
+    }
+
+    /// Runs a restore that is cut off before its n-th changing call, and returns whether it was.
+    private boolean restoreUntilChange(int n) {
+        var changes = new AtomicInteger();
+        var interceptor =
+                new ClientInterceptor() {
+                    @Override
+                    public <Q, R> ClientCall<Q, R> interceptCall(
+                            MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+                        if (method.getBareMethodName()
+                                        .matches("Create.*|Alter.*|Delete.*|Commit.*|Produce")
+                                && changes.incrementAndGet() >= n) {
+                            throw new UnsupportedOperationException("cut off");
+                        }
+                        return next.newCall(method, options);
+                    }
+                };
+        try (var client =
+                        WeirClient.withChannelFactory(
+                                ConnectionConfig.of(to),
+                                address ->
+                                        NettyChannelBuilder.forTarget(address)
+                                                .usePlaintext()
+                                                .intercept(interceptor)
+                                                .build());
+                var directory = BackupDirectory.openForReading(backup)) {
+            var restorer =
+                    new BackupRestorer(
+                            client,
+                            directory,
+                            new RestoreOptions(
+                                    new TopicFilter(List.of(), List.of()),
+                                    0,
+                                    Map.of(),
+                                    Duration.ofSeconds(30)),
+                            new BackupProgressPrinter(new PrintWriter(new StringWriter())));
+            restorer.restore(restorer.plan());
+            return false;
+        } catch (UnsupportedOperationException _) {
+            return true;
+        }
+    }
+
+    @Test
+    void restoreResumesAfterInterruptionAtEveryStep() {
+        var first = topic("steps-a", 1, Map.of());
+        topic("steps-b", 1, Map.of("cleanup.policy", "compact"));
+        fill("steps-a", 0, 10, 10);
+        fill("steps-b", 0, 10, 10);
+        source.admin().deleteRecords(Map.of(first, StartPosition.at(3)));
+        source.admin().alterGroupOffsets("steps", Map.of(first, 5L));
+        create("--topic steps-*").succeeded();
+        var expected = List.of(dump(from, "steps-a"), dump(from, "steps-b"));
+
+        int n = 3;
+        while (restoreUntilChange(n++)) {
+            restore("").succeeded();
+            assertThat(List.of(dump(to, "steps-a"), dump(to, "steps-b"))).isEqualTo(expected);
+            assertThat(List.of(overrides(target, "steps-a"), overrides(target, "steps-b")))
+                    .containsExactly(Map.of(), Map.of("cleanup.policy", "compact"));
+            assertThat(committed(target, "steps").get(first).offset()).isEqualTo(5);
+            target.admin().deleteTopic("steps-a");
+            target.admin().deleteTopic("steps-b");
+        }
+
+        assertThat(n).isGreaterThan(12);
+    }
+
+    @Test
+    void interruptedRestoreIsNotResumedOverRecordsOfAnotherClient() {
+        topic("foreign", 1, Map.of());
+        fill("foreign", 0, 1, 10);
+        fill("foreign", 0, 1, 20);
+        create("--topic foreign").succeeded();
+        // The changes are: validate the topic, create it, set the marker, and produce.
+        assertThat(restoreUntilChange(4)).isTrue();
+        produce(to, "none", 1, i -> record("foreign", 0, 99, 10));
+
+        assertRefused(() -> restore(""), "foreign-0 differs from the backup at offset 0");
+
+        assertThat(endOffset(target, "foreign")).isEqualTo(1);
+        // The marker does not apply to a later topic of the same name.
+        target.admin().deleteTopic("foreign");
+        target.admin().createTopic(NewTopic.of("foreign", 1), false);
+        assertThat(restore("--dry-run").succeeded()).contains("fill");
+    }
+
+    @Test
+    void migrateKeepsSecondClusterAsLiveCopy() {
+        var first = topic("live", 1, Map.of("retention.ms", "-1"));
+        fill("live", 0, 50, 10);
+        source.admin().deleteRecords(Map.of(first, StartPosition.at(10)));
+        try (var migration =
+                new KafkaMigration(
+                        List.of(HostPort.parse(from)), SourceSecurityConfig.NONE, target)) {
+            migration.start(migration.plan("live"::equals));
+            fill("live", 0, 50, 20);
+            await(() -> endOffset(target, "live") == 100);
+        }
+        source.admin().alterGroupOffsets("live", Map.of(first, 60L));
+
+        var cutover =
+                CliRunResult.of(
+                        "migrate --from "
+                                + from
+                                + " --bootstrap "
+                                + to
+                                + " --topic live --cutover");
+
+        assertThat(cutover.succeeded()).contains("records compared and equal: 90");
+        assertRestored("live");
+        assertThat(committed(target, "live")).isEqualTo(committed(source, "live"));
+    }
+}

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.backup.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.cli.backup.core.BatchFingerprint.Continuity;
+import dev.weir.cli.copy.CommittedOffset;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+
+/// Tests the rules by which a run updates a backup.
+class BackupManifestTest {
+    private static final BatchFingerprint LAST = new BatchFingerprint(10, 20, 3, 10, 77);
+    private static final PartitionBackup PARTITION =
+            PartitionBackup.empty(1_000)
+                    .extendedBy(segment(0, 10), LAST)
+                    .extendedBy(segment(10, 20), LAST);
+
+    private static BackupSegment segment(long baseOffset, long endOffset) {
+        return new BackupSegment(
+                "%032x-0-%020d-%016x.log".formatted(1, baseOffset, 0), 2 << 20, endOffset, 0);
+    }
+
+    private static TopicBackup topic(String name, String id, int run, PartitionBackup partition) {
+        return new TopicBackup(
+                name, id, run, 0, false, 1, Map.of(), Map.of(), List.of(partition), Map.of());
+    }
+
+    private static BackupManifest manifest(int run, TopicBackup... topics) {
+        return new BackupManifest("cluster", run, 0, List.of(topics), Map.of());
+    }
+
+    @Test
+    void keepsDeletedRecreatedAndDivergedTopicsAsFormerVersionsUntilPruned() {
+        var first =
+                manifest(
+                        1,
+                        topic("deleted", "a", 1, PARTITION),
+                        topic("diverged", "b", 1, PARTITION),
+                        topic("grown", "c", 1, PARTITION),
+                        topic("recreated", "d", 1, PARTITION),
+                        topic("unselected", "e", 1, PARTITION));
+        var copied =
+                manifest(
+                        2,
+                        topic("diverged", "b", 2, PARTITION.diverged(0)),
+                        topic("grown", "c", 2, PARTITION),
+                        topic("recreated", "f", 2, PARTITION));
+        Predicate<String> isSelected = name -> !name.equals("unselected");
+
+        var second = first.updatedBy(copied, isSelected, false);
+
+        assertThat(second.topics())
+                .extracting(TopicBackup::label)
+                .containsExactly(
+                        "deleted@1",
+                        "diverged@1",
+                        "diverged",
+                        "grown",
+                        "recreated@1",
+                        "recreated",
+                        "unselected");
+        assertThat(second.latestById().get("b").run()).isEqualTo(2);
+        assertThat(second.updatedBy(copied, isSelected, false).topics()).isEqualTo(second.topics());
+        assertThat(second.updatedBy(copied, isSelected, true).topics())
+                .extracting(TopicBackup::label)
+                .containsExactly("diverged", "grown", "recreated", "unselected");
+    }
+
+    @Test
+    void dropsSegmentsBeforeLogStartOffset() {
+        assertThat(PARTITION.startingAt(9).segments()).hasSize(2);
+        assertThat(PARTITION.startingAt(10).segments()).containsExactly(segment(10, 20));
+        assertThat(PARTITION.startingAt(10).startingAt(5).logStartOffset()).isEqualTo(10);
+        assertThat(PARTITION.startingAt(25))
+                .isEqualTo(new PartitionBackup(25, 25, List.of(), null, 1_000, 0));
+    }
+
+    @Test
+    void comparesLastBatchByEpochAndContentsButToleratesCompaction() {
+        assertThat(LAST.compareWith(LAST)).isEqualTo(Continuity.CONTINUES);
+        assertThat(LAST.compareWith(new BatchFingerprint(10, 20, 3, 4, 1)))
+                .as("compacted")
+                .isEqualTo(Continuity.CONTINUES);
+        assertThat(LAST.compareWith(new BatchFingerprint(30, 40, 3, 4, 1)))
+                .as("removed")
+                .isEqualTo(Continuity.CONTINUES);
+        assertThat(LAST.compareWith(new BatchFingerprint(30, 40, 4, 4, 1)))
+                .isEqualTo(Continuity.UNKNOWN);
+        assertThat(LAST.compareWith(new BatchFingerprint(10, 20, 4, 10, 77)))
+                .isEqualTo(Continuity.DIVERGED);
+        assertThat(LAST.compareWith(new BatchFingerprint(10, 20, 3, 10, 78)))
+                .isEqualTo(Continuity.DIVERGED);
+        assertThat(LAST.compareWith(new BatchFingerprint(15, 25, 3, 9, 1)))
+                .isEqualTo(Continuity.DIVERGED);
+    }
+
+    @Test
+    void copiesCompactedPartitionAgainIfTombstonesMayBeMissedOrItIsOversized() {
+        assertThat(PARTITION.mayMissTombstones(1_499, 500)).isFalse();
+        assertThat(PARTITION.mayMissTombstones(1_500, 500)).isTrue();
+        assertThat(PARTITION.mayMissTombstones(999, 500)).as("the clock was set back").isTrue();
+        assertThat(PARTITION.isOversized(2 << 20)).isFalse();
+        assertThat(PARTITION.isOversized((2 << 20) - 1)).isTrue();
+    }
+
+    @Test
+    void capsGroupOffsetsAtEndOffset() {
+        var topic =
+                topic("t", "a", 1, PARTITION)
+                        .withGroups(Map.of("g", Map.of(0, new CommittedOffset(21, "m"))));
+
+        assertThat(topic.groups()).isEqualTo(Map.of("g", Map.of(0, new CommittedOffset(20, "m"))));
+    }
+}
