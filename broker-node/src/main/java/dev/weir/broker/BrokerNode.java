@@ -311,10 +311,7 @@ public final class BrokerNode implements AutoCloseable {
     }
 
     private NodeMetadataAccess startMetadata(EventLoops loops) {
-        var metadata =
-                config.isObserver()
-                        ? new ObserverMetadata(config, loops, halt)
-                        : VoterMetadataAccess.start(config, loops, metrics.registry(), halt);
+        var metadata = new NodeMetadataAccess(config, loops, metrics.registry(), halt);
         shutdown.add(Component.METADATA, metadata::close);
         shutdown.add(Component.LEADERSHIP, metadata::transferLeadership);
         return metadata;

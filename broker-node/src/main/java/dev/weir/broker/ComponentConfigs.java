@@ -89,9 +89,11 @@ final class ComponentConfigs {
 
     /// Returns the configuration of the metadata quorum.
     ///
-    /// @throws ConfigException if `quorum.voters` is empty
-    static QuorumConfig quorum(BrokerConfig config, MeterRegistry meters) {
-        if (config.quorumVoters().isEmpty()) {
+    /// @param hasQuorum whether the cluster is known to have a quorum already. The node then starts
+    ///   as a voter only if its log says so, or if `quorum.voters` names its directory.
+    /// @throws ConfigException if `quorum.voters` is needed but empty
+    static QuorumConfig quorum(BrokerConfig config, MeterRegistry meters, boolean hasQuorum) {
+        if (config.quorumVoters().isEmpty() && !hasQuorum) {
             throw new ConfigException(
                     "quorum.voters is missing: list every voter as printed by 'weir format'");
         }
@@ -103,7 +105,10 @@ final class ComponentConfigs {
                 new QuorumConfig.Listener(address.host(), address.port()),
                 voters(config),
                 tuning(config),
-                meters);
+                meters,
+                hasQuorum
+                        && config.quorumVoters().stream()
+                                .allMatch(voter -> voter.directoryId() == null));
     }
 
     private static List<QuorumConfig.Voter> voters(BrokerConfig config) {

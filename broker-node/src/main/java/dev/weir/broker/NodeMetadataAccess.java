@@ -1,39 +1,116 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.config.HostPort;
+import dev.weir.broker.controller.QuorumRoleClient;
+import dev.weir.broker.controller.QuorumRoleGrpcHandler;
+import dev.weir.broker.controller.SwitchableMetadataSource;
 import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.NodeChannels;
 import dev.weir.broker.problem.core.NodeProblem;
+import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.controller.IdentityProbe;
 import dev.weir.metadata.controller.RejectedRegistration;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.quorum.MetadataQuorum;
 
 import io.grpc.ServerServiceDefinition;
+import io.micrometer.core.instrument.MeterRegistry;
 
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 
-/// A node's access to the cluster metadata, either as a voter in the metadata quorum or as an
-/// observer that receives updates from it.
-sealed interface NodeMetadataAccess extends AutoCloseable
-        permits VoterMetadataAccess, ObserverMetadata {
+/// A node's access to the cluster metadata, as a voter in the metadata quorum or as an observer
+/// that receives updates from it. The role can change while the node runs; see [QuorumRoleManager].
+///
+/// Thread-safe. Methods do not block unless they say so.
+final class NodeMetadataAccess implements AutoCloseable {
+    private final BrokerConfig config;
+    private final NodeChannels channels;
+    private final SwitchableMetadataSource source;
+    private final QuorumRoleManager roles;
+
+    /// Starts this node's quorum member, or starts fetching metadata in the background.
+    ///
+    /// @throws dev.weir.metadata.QuorumException if the node cannot take part in the quorum
+    NodeMetadataAccess(
+            BrokerConfig config, EventLoops loops, MeterRegistry meters, HaltCallback halt) {
+        this.config = config;
+        channels = new NodeChannels(loops, this::address);
+        source =
+                new SwitchableMetadataSource(
+                        config.nodeId(),
+                        node -> channels.internal(node, NodeChannels.Purpose.CONTROL).orElse(null),
+                        node ->
+                                channels.internal(node, NodeChannels.Purpose.HEARTBEAT)
+                                        .orElse(null),
+                        node ->
+                                new QuorumRoleClient(
+                                        config.clusterId(), address(node), channels::open));
+        roles = new QuorumRoleManager(config, source, channels::open, meters, halt);
+        try {
+            roles.start();
+        } catch (RuntimeException e) {
+            close();
+            throw e;
+        }
+    }
 
     /// Returns the metadata source that the node's services use.
-    MetadataSource source();
+    MetadataSource source() {
+        return source;
+    }
 
     /// Returns the connections to the registered nodes.
-    NodeChannels channels();
+    NodeChannels channels() {
+        return channels;
+    }
 
     /// Returns the gRPC services to register on the internal listener.
-    List<ServerServiceDefinition> services();
+    List<ServerServiceDefinition> services() {
+        var voterServices = new VoterServiceRouter(config.nodeId(), roles::member, source);
+        return List.of(
+                voterServices.controllerService(),
+                voterServices.feedService(),
+                new QuorumRoleGrpcHandler(config.clusterId(), roles).bindService());
+    }
 
     /// Describes the condition that a starting node waits for, in one line. May block for seconds.
-    String describe();
+    String describe() {
+        var member = roles.member();
+        if (member.isPresent() && member.get().quorum().isVoter()) {
+            return member.get().describe();
+        }
+        return quorum().flatMap(MetadataQuorum::duplicateBlocker).orElseGet(this::describeObserver);
+    }
 
-    /// Gives this node's controller, if it has one, the measurements it needs to resign when the
-    /// node stalls.
+    private String describeObserver() {
+        if (source.image().offset() == 0) {
+            var bootstrap = config.find(BrokerConfigKey.CLUSTER_BOOTSTRAP);
+            return bootstrap == null
+                    ? "no metadata received yet, and this node's metadata directory is not a voter;"
+                          + " start another node in quorum.voters, or set cluster.bootstrap to the"
+                          + " internal address of a running node"
+                    : "no metadata received yet; at least one node in cluster.bootstrap ("
+                            + bootstrap.stream()
+                                    .map(HostPort::toString)
+                                    .collect(Collectors.joining(", "))
+                            + ") must be running";
+        }
+        var leader = source.status().leaderId();
+        return leader.isPresent()
+                ? "node " + leader.getAsInt() + " leads the metadata quorum"
+                : "the metadata quorum has no leader";
+    }
+
+    /// Gives this node's controller, whenever it has one, the measurements it needs to resign when
+    /// the node stalls.
     ///
     /// While this node cannot receive heartbeats, its controller does not fence brokers for missing
     /// them.
@@ -42,48 +119,70 @@ sealed interface NodeMetadataAccess extends AutoCloseable
     ///   thread
     /// @param networkStallMs how long the threads that receive heartbeats have been stalled; called
     ///   from another thread
-    void monitorStalls(LongSupplier stallMs, LongSupplier networkStallMs);
-
-    /// Sets how this node's controller, if it has one, identifies the process at an endpoint.
-    default void setIdentityProbe(IdentityProbe probe) {}
-
-    /// Returns a conflict between this node's metadata log and another voter's. Does not block.
-    default Optional<NodeProblem> divergence() {
-        return Optional.empty();
+    void monitorStalls(LongSupplier stallMs, LongSupplier networkStallMs) {
+        roles.configureMembers(quorum -> quorum.setStallSuppliers(stallMs, networkStallMs));
     }
 
-    /// Returns a voter on another host that this node connects to on loopback. Does not block.
-    default Optional<NodeProblem> loopbackVoter() {
-        return Optional.empty();
+    /// Sets how this node's controller, whenever it has one, identifies the process at an endpoint.
+    void setIdentityProbe(IdentityProbe probe) {
+        roles.configureMembers(quorum -> quorum.setIdentityProbe(probe));
     }
 
-    /// Returns a running process that has this voter's node id. Does not block.
-    default Optional<NodeProblem> duplicate() {
-        return Optional.empty();
+    /// Returns a conflict between this node's metadata log and another voter's.
+    Optional<NodeProblem> divergence() {
+        return roles.member().flatMap(VoterMetadataAccess::divergence);
+    }
+
+    /// Returns a voter on another host that this node connects to on loopback.
+    Optional<NodeProblem> loopbackVoter() {
+        return roles.member()
+                .filter(member -> member.quorum().isVoter())
+                .flatMap(VoterMetadataAccess::loopbackVoter);
+    }
+
+    /// Returns a running process that has this voter's node id.
+    Optional<NodeProblem> duplicate() {
+        return roles.member().flatMap(VoterMetadataAccess::duplicate);
     }
 
     /// Returns why the checks between voters keep this node from starting, in one line for an
-    /// operator. Does not block.
-    default Optional<String> startBlocker() {
-        return Optional.empty();
+    /// operator.
+    Optional<String> startBlocker() {
+        return quorum().flatMap(MetadataQuorum::admissionBlocker);
     }
 
     /// Returns whether this process has already logged that its disk is an older copy.
-    default boolean hasLoggedOlderCopy() {
-        return false;
+    boolean hasLoggedOlderCopy() {
+        return quorum().filter(MetadataQuorum::hasLoggedStaleDisk).isPresent();
     }
 
     /// Returns the registration that this node's controller last rejected as a duplicate.
-    default Optional<RejectedRegistration> lastRejection() {
-        return Optional.empty();
+    Optional<RejectedRegistration> lastRejection() {
+        return quorum().flatMap(MetadataQuorum::lastRejection);
     }
 
-    /// Transfers quorum leadership if this node has it. Called during shutdown, while other nodes
-    /// can still reach this one.
-    void transferLeadership();
+    /// Transfers quorum leadership if this node has it, and blocks until then. Called during
+    /// shutdown, while other nodes can still reach this one.
+    void transferLeadership() {
+        quorum().ifPresent(MetadataQuorum::transferLeadership);
+    }
 
+    private Optional<MetadataQuorum> quorum() {
+        return roles.member().map(VoterMetadataAccess::quorum);
+    }
+
+    /// Blocks until the quorum member has stopped.
     @Override
-    void close();
+    public void close() {
+        roles.stopChanging();
+        source.close();
+        roles.close();
+        channels.close();
+    }
+
+    private Optional<Endpoint> address(int nodeId) {
+        return address(source.image(), nodeId);
+    }
 
     /// Returns the internal address with which a node is registered in `image`.
     static Optional<Endpoint> address(ClusterImage image, int nodeId) {

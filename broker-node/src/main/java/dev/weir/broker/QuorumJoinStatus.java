@@ -19,8 +19,7 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /// Builds the log messages that tell an operator why a starting voter cannot register yet: the
-/// metadata quorum has no leader, or this node has not been added to it. Either may require manual
-/// action.
+/// metadata quorum has no leader, which may require manual action.
 final class QuorumJoinStatus {
 
     private final MetadataQuorum quorum;
@@ -34,9 +33,7 @@ final class QuorumJoinStatus {
     /// Returns the current status in one line. May block for seconds, because it contacts the
     /// voters.
     String describe() {
-        if (!quorum.isVoter()) {
-            return quorum.duplicateBlocker().orElseGet(this::describeWaitToBeAdded);
-        }
+
         var leader = quorum.leaderHint();
         return leader.isPresent()
                 ? "node "
@@ -105,21 +102,6 @@ final class QuorumJoinStatus {
         }
         return ", but is registered with the loopback address %s: correct its internal.listen.address and restart it"
                 .formatted(internal.get());
-    }
-
-    private String describeWaitToBeAdded() {
-        var self =
-                new VoterConfig(
-                        config.nodeId(),
-                        config.quorumAdvertisedAddress(),
-                        quorum.identity().directoryId());
-        return "this node's metadata directory is not a voter in the quorum; waiting for: weir"
-                + " cluster add-voter "
-                + self
-                + " --bootstrap HOST:PORT (the address of a running node). If another running node"
-                + " has node.id="
-                + config.nodeId()
-                + ", give this one an unused id instead";
     }
 
     private String describeWaitForMajority() {

@@ -2,74 +2,36 @@
 package dev.weir.broker;
 
 import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.controller.ControllerChangeListener;
-import dev.weir.broker.controller.ControllerGrpcHandler;
-import dev.weir.broker.controller.ControllerLocator;
 import dev.weir.broker.controller.MetadataFeedGrpcHandler;
-import dev.weir.broker.controller.RemoteControllerGateway;
-import dev.weir.broker.metadata.MetadataSource;
-import dev.weir.broker.metadata.QuorumMetadataSource;
-import dev.weir.broker.net.EventLoops;
-import dev.weir.broker.net.NodeChannels;
+import dev.weir.broker.metadata.VoterMetadataReplica;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.problem.core.NodeProblem;
 import dev.weir.broker.problem.core.Severity;
 import dev.weir.mailbox.NamedThreadFactory;
-import dev.weir.metadata.HaltCallback;
-import dev.weir.metadata.config.ConfigKeys;
-import dev.weir.metadata.controller.IdentityProbe;
-import dev.weir.metadata.controller.RejectedRegistration;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.peer.VoterAdmissionGate;
-import dev.weir.metadata.watch.ImageSubscription;
 
-import io.grpc.ServerServiceDefinition;
-import io.micrometer.core.instrument.MeterRegistry;
-
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 
-/// The metadata access of a node that is a voter in the metadata quorum, or is waiting to be added
-/// as one. It runs the node's quorum member and serves the controller and metadata feed RPCs.
-final class VoterMetadataAccess implements NodeMetadataAccess {
-
+/// The quorum member of a node that is a voter, or is waiting to be added as one, together with the
+/// components that exist only while it runs. Thread-safe.
+final class VoterMetadataAccess implements AutoCloseable {
     private static final int MAX_QUEUED_HISTORY_QUERIES = 64;
 
     private final MetadataQuorum quorum;
-    private final NodeChannels channels;
-    private final RemoteControllerGateway gateway;
-    private final ImageSubscription activations;
     private final ThreadPoolExecutor historyReaders;
     private final MetadataFeedGrpcHandler feeds;
-    private final QuorumMetadataSource source;
+    private final VoterMetadataReplica replica;
     private final QuorumJoinStatus joinStatus;
     private final int nodeId;
 
-    private VoterMetadataAccess(BrokerConfig config, EventLoops loops, MetadataQuorum quorum) {
+    /// Takes ownership of `quorum`.
+    VoterMetadataAccess(BrokerConfig config, MetadataQuorum quorum) {
         this.quorum = quorum;
         this.nodeId = config.nodeId();
-        channels =
-                new NodeChannels(loops, node -> NodeMetadataAccess.address(quorum.image(), node));
-        gateway =
-                new RemoteControllerGateway(
-                        new ControllerLocator(
-                                nodeId,
-                                quorum.gateway(),
-                                quorum::leaderHint,
-                                quorum::voters,
-                                node ->
-                                        channels.internal(node, NodeChannels.Purpose.CONTROL)
-                                                .orElse(null),
-                                node ->
-                                        channels.internal(node, NodeChannels.Purpose.HEARTBEAT)
-                                                .orElse(null),
-                                quorum::imageAtLeast));
-        activations =
-                quorum.subscribe(new ControllerChangeListener(gateway::onPossibleLeaderChange));
         historyReaders =
                 new ThreadPoolExecutor(
                         1,
@@ -79,56 +41,29 @@ final class VoterMetadataAccess implements NodeMetadataAccess {
                         new ArrayBlockingQueue<>(MAX_QUEUED_HISTORY_QUERIES),
                         new NamedThreadFactory("metadata-history"));
         feeds = new MetadataFeedGrpcHandler(quorum, historyReaders);
-        source = new QuorumMetadataSource(quorum, gateway, historyReaders);
+        replica = new VoterMetadataReplica(quorum, historyReaders);
         joinStatus = new QuorumJoinStatus(quorum, config);
     }
 
-    /// Starts this node's quorum member.
-    ///
-    /// @throws dev.weir.metadata.QuorumException if the node cannot take part in the quorum
-    static VoterMetadataAccess start(
-            BrokerConfig config, EventLoops loops, MeterRegistry meters, HaltCallback halt) {
-        var quorum =
-                MetadataQuorum.start(
-                        ComponentConfigs.quorum(config, meters), ConfigKeys::validate, halt);
-        return new VoterMetadataAccess(config, loops, quorum);
+    MetadataQuorum quorum() {
+        return quorum;
     }
 
-    @Override
-    public MetadataSource source() {
-        return source;
+    VoterMetadataReplica replica() {
+        return replica;
     }
 
-    @Override
-    public NodeChannels channels() {
-        return channels;
+    MetadataFeedGrpcHandler feeds() {
+        return feeds;
     }
 
-    @Override
-    public List<ServerServiceDefinition> services() {
-        return List.of(
-                new ControllerGrpcHandler(nodeId, quorum.gateway(), quorum::leaderHint)
-                        .bindService(),
-                feeds.bindService());
-    }
-
-    @Override
-    public String describe() {
+    /// Describes the condition that a starting node waits for, in one line. May block for seconds.
+    String describe() {
         return joinStatus.describe();
     }
 
-    @Override
-    public void monitorStalls(LongSupplier stallMs, LongSupplier networkStallMs) {
-        quorum.setStallSuppliers(stallMs, networkStallMs);
-    }
-
-    @Override
-    public void setIdentityProbe(IdentityProbe probe) {
-        quorum.setIdentityProbe(probe);
-    }
-
-    @Override
-    public Optional<NodeProblem> divergence() {
+    /// Returns a conflict between this node's metadata log and another voter's.
+    Optional<NodeProblem> divergence() {
         return quorum.divergences().values().stream()
                 .findFirst()
                 .map(
@@ -140,13 +75,13 @@ final class VoterMetadataAccess implements NodeMetadataAccess {
                                         VoterAdmissionGate.DIVERGENCE_REMEDY + "."));
     }
 
-    @Override
-    public Optional<NodeProblem> loopbackVoter() {
+    /// Returns a voter on another host that this node connects to on loopback.
+    Optional<NodeProblem> loopbackVoter() {
         return joinStatus.loopbackVoter();
     }
 
-    @Override
-    public Optional<NodeProblem> duplicate() {
+    /// Returns a running process that has this voter's node id.
+    Optional<NodeProblem> duplicate() {
         return quorum.duplicateHost()
                 .map(
                         host ->
@@ -161,32 +96,9 @@ final class VoterMetadataAccess implements NodeMetadataAccess {
     }
 
     @Override
-    public Optional<String> startBlocker() {
-        return quorum.admissionBlocker();
-    }
-
-    @Override
-    public boolean hasLoggedOlderCopy() {
-        return quorum.hasLoggedStaleDisk();
-    }
-
-    @Override
-    public Optional<RejectedRegistration> lastRejection() {
-        return quorum.lastRejection();
-    }
-
-    @Override
-    public void transferLeadership() {
-        quorum.transferLeadership();
-    }
-
-    @Override
     public void close() {
-        activations.close();
         feeds.close();
         historyReaders.shutdownNow();
-        gateway.close();
-        channels.close();
         quorum.close();
     }
 }

@@ -210,13 +210,9 @@ abstract class ClientCommand implements Callable<Integer> {
                     case "TOPIC_EXISTS" -> ": choose another name, or use the existing topic";
                     case "UNKNOWN_VOTER" -> ": 'weir cluster quorum' lists the voters";
                     case "UNKNOWN_BROKER" -> ": 'weir cluster describe' lists the nodes";
-                    case "VOTER_EXISTS" ->
-                            ": remove that voter first with 'weir cluster remove-voter'";
+                    case "VOTER_EXISTS" -> ": or use 'weir cluster replace-voter'";
                     case "QUORUM_AT_RISK" ->
-                            ": first restart the unavailable voters, or add a voter";
-                    case "VOTER_NOT_READY" ->
-                            ": start its node, and pass the voter entry that the node logs while"
-                                    + " waiting to join";
+                            ": first restart the unavailable voters, or replace them";
 
                     case "NO_LEADER", "NOT_ENOUGH_REPLICAS" ->
                             ": 'weir explain partition' shows which replicas are unavailable, and"

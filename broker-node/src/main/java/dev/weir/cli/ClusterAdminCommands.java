@@ -33,8 +33,9 @@ final class ClusterAdminCommands {
     @Command(
             name = "add-voter",
             description = {
-                "Adds a voter to the metadata quorum. Start its node first; while waiting to join,"
-                        + " the node logs the argument to pass here.",
+                "Adds one voter by its address and directory id. Prefer 'weir cluster voters'; this"
+                        + " command is for clusters below feature level 3. Start the node first,"
+                        + " without cluster.bootstrap and without its own entry in quorum.voters.",
                 "Returns when the voter has caught up and joined the quorum. Its node may still be"
                         + " starting."
             },
@@ -120,9 +121,8 @@ final class ClusterAdminCommands {
     @Command(
             name = "remove-voter",
             description = {
-                "Removes a voter from the metadata quorum, for example after its disk or machine"
-                    + " was lost or it was permanently stopped. A running node shuts down when it"
-                    + " is removed.",
+                "Removes one voter. Prefer 'weir cluster voters'; this command is for clusters"
+                        + " below feature level 3. A running node continues as an observer.",
                 "The request is rejected if the remaining live voters would not form a majority."
             },
             footer = {

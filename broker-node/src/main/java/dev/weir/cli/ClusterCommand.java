@@ -42,6 +42,8 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
                 new Subcommand("quorum", Quorum::new),
                 new Subcommand("metadata", Metadata::new),
                 new Subcommand("history", HistoryCommand::new),
+                new Subcommand("voters", VoterCommands.Voters::new),
+                new Subcommand("replace-voter", VoterCommands.ReplaceVoter::new),
                 new Subcommand("add-voter", ClusterAdminCommands.AddVoter::new),
                 new Subcommand("remove-voter", ClusterAdminCommands.RemoveVoter::new),
                 new Subcommand("elect-leaders", ClusterAdminCommands.ElectLeaders::new),

@@ -3,6 +3,7 @@ package dev.weir.cli;
 
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.metadata.quorum.MetadataQuorum;
+import dev.weir.metadata.quorum.VoterDirectory;
 import dev.weir.replica.storage.DataDirectory;
 
 import picocli.CommandLine.Command;
@@ -112,7 +113,9 @@ final class DiscardHistoryCommand implements Callable<Integer> {
         var voters = config.quorumVoters();
         boolean isListed =
                 voters.stream().anyMatch(voter -> directoryId.equals(voter.directoryId()));
-        if (!config.isObserver() && (voters.size() < 2 || !isListed)) {
+        var directory = new VoterDirectory(config.metadataDir());
+        boolean isVoter = directory.runsMember(!config.isObserver());
+        if (isVoter && (voters.size() < 2 || !isListed)) {
             throw new CommandFailedException(
                     ("quorum.voters must list this node (directory id %s) and the other voters,"
                          + " because a node without a metadata log uses this setting to find the"

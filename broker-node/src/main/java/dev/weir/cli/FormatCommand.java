@@ -32,7 +32,7 @@ import java.util.stream.Stream;
                     + " node.",
             "Prints the cluster id and the node's entry for quorum.voters. Format all voters first,"
                 + " then add all entries to every node's configuration file, then start the nodes."
-                + " A node with cluster.bootstrap is not a voter and has no entry."
+                + " A node with cluster.bootstrap starts as an observer and has no entry."
         },
         footer = {
             "",
@@ -84,6 +84,11 @@ final class FormatCommand implements Callable<Integer> {
         config.warnings().forEach(line -> spec.commandLine().getErr().println("warning: " + line));
         var clusterId = clusterId(config.find(BrokerConfigKey.CLUSTER_ID));
         boolean isMetadataNew = MetadataQuorum.identityOf(config.metadataDir()).isEmpty();
+        if (isMetadataNew && cluster != null && cluster.id != null && config.foundsQuorum()) {
+            throw new CommandFailedException(
+                    "quorum.voters in %s has no directory id, so this node would start a second quorum with the id of an existing cluster: set cluster.bootstrap to join that cluster, or use --new-cluster"
+                            .formatted(file));
+        }
         var voter = NodeDirectoryInitializer.format(config, clusterId);
         if (isMetadataNew) {
             warnAboutRecords(config);

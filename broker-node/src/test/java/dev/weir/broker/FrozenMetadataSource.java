@@ -2,6 +2,7 @@
 package dev.weir.broker;
 
 import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.broker.metadata.QuorumRoleAdmin;
 import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.history.ImageLookupResult;
 import dev.weir.metadata.image.ClusterImage;
@@ -59,6 +60,11 @@ public record FrozenMetadataSource(ClusterImage image) implements MetadataSource
 
     @Override
     public ControllerGateway gateway() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public QuorumRoleAdmin roleAdmin(int nodeId) {
         throw new UnsupportedOperationException();
     }
 }

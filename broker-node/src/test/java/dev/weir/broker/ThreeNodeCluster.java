@@ -159,16 +159,14 @@ public final class ThreeNodeCluster implements AutoCloseable {
         settings.put("listen.address", "127.0.0.1:" + TestNode.freePort());
         settings.put("console.enable", "false");
         settings.put("internal.listen.address", "127.0.0.1:" + TestNode.freePort());
+        settings.putIfAbsent("quorum.listen.address", "127.0.0.1:" + TestNode.freePort());
         settings.put(
                 "cluster.bootstrap",
                 voters.stream()
                         .map(voter -> voter.internalListenAddress().toString())
                         .collect(Collectors.joining(",")));
         var config = BrokerConfig.of(settings);
-        DataDirectory.format(
-                config.dataDir(),
-                config.metadataDir(),
-                new LogDirectoryIdentity(config.clusterId(), id, UUID.randomUUID()));
+        TestNode.format(config);
         running.put(id, BrokerNode.start(config, (reason, _) -> halts.add(reason)));
     }
 

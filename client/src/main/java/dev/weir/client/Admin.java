@@ -7,6 +7,7 @@ import dev.weir.api.v1.AdminServiceGrpc.AdminServiceBlockingStub;
 import dev.weir.api.v1.AlterConfigsRequest;
 import dev.weir.api.v1.AlterConfigsResponse;
 import dev.weir.api.v1.AlterTopicRequest;
+import dev.weir.api.v1.AlterVotersRequest;
 import dev.weir.api.v1.ClusterStatusServiceGrpc;
 import dev.weir.api.v1.CommitOffsetsRequest;
 import dev.weir.api.v1.CreateTopicRequest;
@@ -52,6 +53,7 @@ import dev.weir.api.v1.PartitionRef;
 import dev.weir.api.v1.RecordsToDelete;
 import dev.weir.api.v1.RemoveBrokerRequest;
 import dev.weir.api.v1.RemoveVoterRequest;
+import dev.weir.api.v1.ReplaceVoterRequest;
 import dev.weir.api.v1.ReplicaList;
 import dev.weir.api.v1.SalvagePartitionRequest;
 
@@ -330,6 +332,53 @@ public final class Admin {
     public QuorumDescription describeQuorum() {
         return ProtoConverter.quorum(
                 query(stub -> stub.describeQuorum(DescribeQuorumRequest.getDefaultInstance())));
+    }
+
+    /// Makes exactly the given nodes the voters of the metadata quorum, in one or more safe steps.
+    /// No node is restarted. After a failure, calling it again continues the change.
+    ///
+    /// @param nodeIds 1 to 9 distinct ids of running brokers
+    /// @param validateOnly whether to check and plan the change without making it
+    public VoterChange alterVoters(List<Integer> nodeIds, boolean validateOnly) {
+        return alterVoters(
+                AlterVotersRequest.newBuilder()
+                        .addAllNodeIds(nodeIds)
+                        .setValidateOnly(validateOnly)
+                        .build());
+    }
+
+    /// Like [#alterVoters(List, boolean)], but commits only the next step, so that the caller can
+    /// report progress. The change is complete when the result has at most one step.
+    public VoterChange alterVotersByOneStep(List<Integer> nodeIds) {
+        return alterVoters(
+                AlterVotersRequest.newBuilder().addAllNodeIds(nodeIds).setMaxSteps(1).build());
+    }
+
+    private VoterChange alterVoters(AlterVotersRequest request) {
+        return changeVoters(stub -> stub.alterVoters(request).getChange());
+    }
+
+    /// Makes a voter's newly formatted metadata directory a voter in place of its previous one. The
+    /// node must be running as a broker. Does nothing if its directory is already a voter.
+    ///
+    /// @param validateOnly whether to check the change without making it
+    public VoterChange replaceVoter(int nodeId, boolean validateOnly) {
+        var request =
+                ReplaceVoterRequest.newBuilder()
+                        .setNodeId(nodeId)
+                        .setValidateOnly(validateOnly)
+                        .build();
+        return changeVoters(stub -> stub.replaceVoter(request).getChange());
+    }
+
+    private VoterChange changeVoters(
+            Function<AdminServiceBlockingStub, dev.weir.api.v1.VoterChange> change) {
+        return VoterChange.of(
+                rpc.mutateIdempotently(
+                        channel ->
+                                change.apply(
+                                        rpc.withDeadline(
+                                                AdminServiceGrpc.newBlockingStub(channel)))));
     }
 
     /// Adds a voter to the metadata quorum. The node must already be running, and catches up before

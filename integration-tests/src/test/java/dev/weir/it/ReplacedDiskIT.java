@@ -95,17 +95,15 @@ class ReplacedDiskIT {
             var voter = node.format("--cluster-id", cluster.clusterId()).get("voter").getAsString();
             node.start();
 
-            // Then it waits to be added, and logs the command that adds it
+            // Then it serves as an observer, and logs the command that makes it a voter
+            node.awaitReady();
             AwaitCondition.until(
-                    "the node logs the add-voter command",
-                    () -> node.logText().contains("weir cluster add-voter " + voter));
+                    "the node logs the replace-voter command",
+                    () -> node.logText().contains("weir cluster replace-voter " + VOTER));
             assertThat(voters()).hasSize(3).doesNotContain(voter);
 
-            // And it becomes a voter and catches up once an operator has replaced the old voter
-            // with it
-            cluster.run("cluster", "remove-voter", String.valueOf(VOTER)).assertSucceeded();
-            cluster.run("cluster", "add-voter", voter).assertSucceeded();
-            node.awaitReady();
+            // And it becomes a voter once an operator has run that command
+            cluster.run("cluster", "replace-voter", String.valueOf(VOTER)).assertSucceeded();
             cluster.awaitServing(client);
             cluster.awaitInSync(client, "voter");
             assertThat(voters()).hasSize(3).contains(voter);

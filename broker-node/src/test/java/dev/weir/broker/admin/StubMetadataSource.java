@@ -2,6 +2,7 @@
 package dev.weir.broker.admin;
 
 import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.broker.metadata.QuorumRoleAdmin;
 import dev.weir.metadata.controller.BrokerSession;
 import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.history.ImageLookupResult;
@@ -66,6 +67,11 @@ public abstract class StubMetadataSource implements MetadataSource, ControllerGa
 
     @Override
     public QuorumStatus status() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public QuorumRoleAdmin roleAdmin(int nodeId) {
         throw new UnsupportedOperationException();
     }
 }

@@ -40,7 +40,7 @@ public record AdminServices(
                 new TopicAdminService(metadata, access, limits, configs, submitter),
                 new ConfigAdminService(metadata, access, configs, submitter),
                 new ClusterAdminService(metadata, access, submitter),
-                new VoterChangeService(metadata, access),
+                new VoterChangeService(metadata, access, submitter),
                 new DeleteRecordsService(
                         metadata, access, limits, configs, leaderOffsets, submitter),
                 new SalvageService(metadata, access, submitter));

@@ -153,8 +153,15 @@ public final class BrokerConfig {
         return getOrElse(BrokerConfigKey.QUORUM_VOTERS, List::of);
     }
 
-    /// Returns whether the node is configured as an observer, which replicates the metadata without
-    /// voting.
+    /// Returns whether this file makes any newly formatted node start a quorum of its own: its
+    /// entry in `quorum.voters` has no directory ID, and it names no cluster to join.
+    public boolean foundsQuorum() {
+        return find(BrokerConfigKey.CLUSTER_BOOTSTRAP) == null
+                && quorumVoters().stream().anyMatch(voter -> voter.directoryId() == null);
+    }
+
+    /// Returns whether the node is configured to start as an observer, which replicates the
+    /// metadata without voting. A voter change can give it another role.
     public boolean isObserver() {
         return find(BrokerConfigKey.CLUSTER_BOOTSTRAP) != null
                 && quorumVoters().stream().noneMatch(voter -> voter.nodeId() == nodeId());
@@ -260,8 +267,26 @@ public final class BrokerConfig {
                         String.valueOf(values.get(BrokerConfigKey.MESSAGE_MAX_BYTES)));
             }
             var config = new BrokerConfig(values, dynamicDefaults, warnings);
+            if (config.isObserver()
+                    && !current.containsKey(BrokerConfigKey.QUORUM_LISTEN_ADDRESS.name())) {
+                config = withQuorumOnInternalHost(config);
+            }
             validateCombination(config);
             return config;
+        }
+
+        /// Gives an observer a quorum address that the other nodes can reach, so that it can become
+        /// a voter without a restart.
+        private static BrokerConfig withQuorumOnInternalHost(BrokerConfig config) {
+            var values = new HashMap<>(config.values);
+            int port = config.quorumListenAddress().port();
+            values.put(
+                    BrokerConfigKey.QUORUM_LISTEN_ADDRESS,
+                    new HostPort(config.internalListenAddress().host(), port));
+            values.putIfAbsent(
+                    BrokerConfigKey.QUORUM_ADVERTISED_ADDRESS,
+                    new HostPort(config.internalAdvertisedAddress().host(), port));
+            return new BrokerConfig(values, config.dynamicDefaults, config.warnings);
         }
 
         private Object parse(BrokerConfigKey<?> key, ConfigFile.Entry entry) {

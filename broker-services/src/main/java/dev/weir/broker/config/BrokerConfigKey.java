@@ -149,7 +149,8 @@ public record BrokerConfigKey<T>(
                     "",
                     "127.0.0.1:9401",
                     "The address on which the node listens for the other voters of the metadata"
-                            + " quorum.");
+                            + " quorum while it is a voter. On a node with `cluster.bootstrap`, the"
+                            + " default host is that of the internal listener.");
     public static final BrokerConfigKey<HostPort> QUORUM_ADVERTISED_ADDRESS =
             optional(
                     "quorum.advertised.address",
@@ -164,22 +165,22 @@ public record BrokerConfigKey<T>(
                     ConfigValueType.voters(),
                     "",
                     null,
-                    "The initial voters of the metadata quorum. Use the same value on every node."
-                        + " `weir format` prints a node's entry; the directory ID may be omitted if"
-                        + " there is only one voter. The list is used only at a node's first start;"
-                        + " afterwards, change the voters with `weir cluster add-voter` and `weir"
-                        + " cluster remove-voter`. A node that is not in the list waits until it is"
-                        + " added.");
+                    "The initial voters of the metadata quorum. Use the same value on every initial"
+                        + " voter. `weir format` prints a node's entry; the directory ID may be"
+                        + " omitted if there is only one voter and `cluster.bootstrap` is not set."
+                        + " Change the voters with `weir cluster voters`; the list need not be"
+                        + " updated afterwards. A node whose directory is not in the list finds the"
+                        + " cluster through it and runs as an observer.");
     public static final BrokerConfigKey<List<HostPort>> CLUSTER_BOOTSTRAP =
             optional(
                     "cluster.bootstrap",
                     ConfigValueType.addresses(),
                     "",
                     null,
-                    "The internal addresses of one or more voters. A node that sets this key and is"
-                        + " not in `quorum.voters` runs as an observer: a broker that does not vote"
-                        + " and receives the metadata from any available voter, starting with these"
-                        + " addresses.");
+                    "The internal addresses of one or more nodes of the cluster. A node that sets"
+                        + " this key and is not in `quorum.voters` starts as an observer: a broker"
+                        + " that does not vote and receives the metadata from any available voter."
+                        + " `weir cluster voters` can make it a voter.");
     public static final BrokerConfigKey<HostPort> METRICS_ADDRESS =
             optional(
                     "metrics.address",

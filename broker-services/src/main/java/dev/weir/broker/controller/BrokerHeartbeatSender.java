@@ -10,6 +10,7 @@ import dev.weir.api.internal.v1.SessionRequest;
 import dev.weir.api.internal.v1.SessionResponse;
 import dev.weir.metadata.codec.MetadataProtoConverter;
 import dev.weir.metadata.controller.BrokerSession;
+import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.core.Heartbeat;
 
 import io.grpc.Status;
@@ -20,6 +21,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.RejectedExecutionException;
@@ -55,7 +58,11 @@ final class BrokerHeartbeatSender implements BrokerSession {
     private final int nodeId;
     private final UUID incarnation;
     private final Consumer<BrokerHeartbeatSender> onClose;
-    private final @Nullable BrokerSession local;
+
+    /// Guarded by this object's monitor, as is `local`.
+    private @Nullable ControllerGateway localController;
+
+    private @Nullable BrokerSession local;
 
     private @Nullable SessionStream stream;
     private OptionalInt hint = OptionalInt.empty();
@@ -76,11 +83,24 @@ final class BrokerHeartbeatSender implements BrokerSession {
         this.nodeId = nodeId;
         this.incarnation = incarnation;
         this.onClose = onClose;
-        var controller = locator.local();
-        this.local = controller == null ? null : controller.openSession(nodeId, incarnation);
+    }
+
+    /// Returns the session with this node's own controller, after opening or closing it if the node
+    /// has joined or left the quorum.
+    private synchronized Optional<BrokerSession> localSession() {
+        var controller = isClosed ? null : locator.local().get();
+        if (!Objects.equals(controller, localController)) {
+            if (local != null) {
+                local.close();
+            }
+            localController = controller;
+            local = controller == null ? null : controller.openSession(nodeId, incarnation);
+        }
+        return Optional.ofNullable(local);
     }
 
     void start() {
+        var _ = localSession();
         checkConnection();
     }
 
@@ -107,9 +127,7 @@ final class BrokerHeartbeatSender implements BrokerSession {
                                 })
                         .setStalledConnectionMs(heartbeat.networkStallMs())
                         .build();
-        if (local != null) {
-            local.heartbeat(heartbeat);
-        }
+        localSession().ifPresent(session -> session.heartbeat(heartbeat));
         enqueue(
                 () -> {
                     checkConnectionNow();
@@ -122,9 +140,7 @@ final class BrokerHeartbeatSender implements BrokerSession {
     @Override
     public void close() {
         isClosed = true;
-        if (local != null) {
-            local.close();
-        }
+        var _ = localSession();
         enqueue(this::closeStream);
         onClose.accept(this);
     }

@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 /// the voters, and gRPC channels to them. All functions are thread-safe and do not block.
 ///
 /// @param nodeId the ID of this node
-/// @param local this node's own controller; `null` on a node that does not vote
+/// @param local returns this node's own controller, or `null` while the node does not vote
 /// @param leader the quorum leader according to this node; may be this node
 /// @param voters the IDs of the known voters; empty on a node that does not vote
 /// @param commandChannels returns the channel for commands to a node's internal listener, or `null`
@@ -29,7 +29,7 @@ import java.util.function.Supplier;
 /// @param imageAtLeast returns this node's metadata image once it has reached the given offset
 public record ControllerLocator(
         int nodeId,
-        @Nullable ControllerGateway local,
+        Supplier<@Nullable ControllerGateway> local,
         Supplier<OptionalInt> leader,
         Supplier<List<Integer>> voters,
         IntFunction<@Nullable Channel> commandChannels,
@@ -39,7 +39,7 @@ public record ControllerLocator(
     /// Returns whether the controller of `voterId` runs in this process. Equal node IDs are not
     /// enough: a broker outside the quorum may have been given the ID of a voter by mistake.
     boolean isLocal(int voterId) {
-        return local != null && voterId == nodeId;
+        return local.get() != null && voterId == nodeId;
     }
 
     /// Returns the node to send heartbeats to: the known leader, or else each other voter in turn,

@@ -34,6 +34,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /// Streams metadata updates from a quorum voter to an observer (a broker that does not vote). It
 /// switches to the next voter when the stream ends, stalls, or its voter has no leader, and always
@@ -83,7 +84,7 @@ final class MetadataFeedClient implements AutoCloseable {
     }
 
     private final int nodeId;
-    private final List<Endpoint> bootstrap;
+    private final Supplier<List<Endpoint>> bootstrap;
     private final Function<Endpoint, ManagedChannel> channelFactory;
     private final Receiver receiver;
     private final ScheduledThreadPoolExecutor executor;
@@ -93,15 +94,15 @@ final class MetadataFeedClient implements AutoCloseable {
     private int attempts;
     private boolean isClosed;
 
-    /// @param bootstrap the internal addresses to try first
+    /// @param bootstrap returns the internal addresses to try besides those of the known voters
     /// @param channelFactory opens a new channel, which this class shuts down
     MetadataFeedClient(
             int nodeId,
-            List<Endpoint> bootstrap,
+            Supplier<List<Endpoint>> bootstrap,
             Function<Endpoint, ManagedChannel> channelFactory,
             Receiver receiver) {
         this.nodeId = nodeId;
-        this.bootstrap = List.copyOf(bootstrap);
+        this.bootstrap = bootstrap;
         this.channelFactory = channelFactory;
         this.receiver = receiver;
         executor = new ScheduledThreadPoolExecutor(1, new NamedThreadFactory("metadata-feed-in"));
@@ -135,6 +136,12 @@ final class MetadataFeedClient implements AutoCloseable {
         }
     }
 
+    /// Returns whether a feed is open and has delivered an image. Thread-safe.
+    boolean isReceiving() {
+        var current = feed;
+        return current != null && current.hasReceivedImage;
+    }
+
     /// Returns the channel to the current voter for metadata history requests, or `null` if there
     /// is none. Thread-safe.
     @Nullable ManagedChannel channel() {
@@ -152,7 +159,7 @@ final class MetadataFeedClient implements AutoCloseable {
                     .broker(voter.getNodeId())
                     .ifPresent(b -> candidates.add(b.registration().internalEndpoint()));
         }
-        candidates.addAll(bootstrap);
+        candidates.addAll(bootstrap.get());
         return new ArrayList<>(candidates);
     }
 
@@ -161,6 +168,10 @@ final class MetadataFeedClient implements AutoCloseable {
             return;
         }
         var candidates = candidates();
+        if (candidates.isEmpty()) {
+            schedule(this::connect, RETRY_MS);
+            return;
+        }
         lastWarnedAtNs.keySet().retainAll(candidates);
         var address = candidates.get(attempts++ % candidates.size());
         var next = new Feed(address, channelFactory.apply(address));
@@ -273,7 +284,7 @@ final class MetadataFeedClient implements AutoCloseable {
         private final MetadataFeedCodec.ImageAssembler assembler =
                 new MetadataFeedCodec.ImageAssembler();
         private @Nullable ClientCallStreamObserver<FeedMetadataRequest> call;
-        private boolean hasReceivedImage;
+        private volatile boolean hasReceivedImage;
         private long lastReceivedAtNs = System.nanoTime();
 
         private Feed(Endpoint address, ManagedChannel channel) {

@@ -84,7 +84,7 @@ final class RetryingControllerCall {
             return;
         }
 
-        var local = locator.local();
+        var local = locator.local().get();
         if (target.isEmpty() || locator.isLocal(target.getAsInt())) {
             if (local == null) {
                 onAttemptEnded(target, new CommandOutcome.NotController(OptionalInt.empty()));

@@ -74,7 +74,7 @@ public enum ErrorReason {
     VOTER_EXISTS(
             Retry.NO,
             "The node is already a voter of the metadata quorum, with a different directory ID.",
-            "Remove the existing voter first with `weir cluster remove-voter`."),
+            "Use `weir cluster replace-voter`."),
     QUORUM_AT_RISK(
             Retry.NO,
             "After the change, the live voters would not form a majority, and the cluster could no"
@@ -83,9 +83,9 @@ public enum ErrorReason {
                     + " their state."),
     VOTER_NOT_READY(
             Retry.NO,
-            "No node with this directory ID responds at the new voter's address, or the node did"
-                    + " not catch up with the metadata log. Nothing was changed.",
-            "Start the node, and use the voter entry that it logs while it waits to be added."),
+            "A node cannot serve as a voter: it is down, its quorum address cannot be used, or it"
+                    + " did not catch up with the metadata log.",
+            "Start the node or correct its address, as the message says, and repeat the request."),
     VOTER_CHANGE_IN_PROGRESS(
             Retry.YES,
             "Another voter change is in progress.",

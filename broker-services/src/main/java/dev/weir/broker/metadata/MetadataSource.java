@@ -18,7 +18,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /// Gives a node's services access to the cluster metadata and the controller, whether the node is a
-/// quorum voter or an observer.
+/// quorum voter or an observer, and while it changes between the two.
 ///
 /// Thread-safe; no method blocks.
 ///
@@ -74,4 +74,7 @@ public interface MetadataSource {
 
     /// Returns the gateway that sends commands to the active controller.
     ControllerGateway gateway();
+
+    /// Returns the interface to the quorum role of a registered node, which may be this one.
+    QuorumRoleAdmin roleAdmin(int nodeId);
 }

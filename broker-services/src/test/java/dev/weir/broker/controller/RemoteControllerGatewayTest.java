@@ -77,7 +77,7 @@ class RemoteControllerGatewayTest {
                 new RemoteControllerGateway(
                         new ControllerLocator(
                                 1,
-                                local,
+                                () -> local,
                                 () -> knownLeader(1),
                                 () -> List.of(1, 2, 3),
                                 channels::get,

@@ -16,6 +16,18 @@ public record Endpoint(String host, int port) {
         }
     }
 
+    /// Parses the result of [#toString].
+    ///
+    /// @throws IllegalArgumentException if the text is not `HOST:PORT`
+    public static Endpoint parse(String text) {
+        int colon = text.lastIndexOf(':');
+        var host = text.substring(0, Math.max(0, colon));
+        boolean isBracketed = host.startsWith("[") && host.endsWith("]");
+        return new Endpoint(
+                isBracketed ? host.substring(1, host.length() - 1) : host,
+                Integer.parseInt(text.substring(colon + 1)));
+    }
+
     /// Returns whether the host is `localhost` or a literal loopback address. Resolves no name.
     public boolean isLoopback() {
         return host.equalsIgnoreCase("localhost")

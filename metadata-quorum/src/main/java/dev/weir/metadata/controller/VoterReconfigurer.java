@@ -9,8 +9,7 @@ import java.util.concurrent.CompletionStage;
 /// Adds and removes voters of the metadata quorum while it is running.
 public interface VoterReconfigurer {
 
-    /// Adds or removes one voter, without blocking. A change is rejected while another is in
-    /// progress.
+    /// Changes the voters, without blocking. A change is rejected while another is in progress.
     ///
     /// If the leader is asked to remove itself, it transfers leadership instead and returns
     /// [CommandOutcome.NotController], so that the caller retries with the new leader.

@@ -122,6 +122,11 @@ public final class MetadataDirectory implements AutoCloseable {
         return identity;
     }
 
+    /// Gives the directory a new identity, which applies when it is next opened. Durable on return.
+    public void replaceIdentity(DirectoryIdentity newIdentity) {
+        MetaProperties.write(path, newIdentity);
+    }
+
     /// Returns the Ratis storage directory.
     public Path raftPath() {
         return raftPath(path);

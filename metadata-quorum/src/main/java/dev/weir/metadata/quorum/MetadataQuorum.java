@@ -9,6 +9,7 @@ import dev.weir.metadata.controller.IdentityProbe;
 import dev.weir.metadata.controller.RejectedRegistration;
 import dev.weir.metadata.controller.RetryingBrokerPortProbe;
 import dev.weir.metadata.controller.TcpBrokerPortProbe;
+import dev.weir.metadata.controller.core.CommittedVoters;
 import dev.weir.metadata.controller.core.ConfigValidator;
 import dev.weir.metadata.history.FileMetadataHistory;
 import dev.weir.metadata.history.HistoryRetention;
@@ -37,6 +38,7 @@ import java.util.SortedMap;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /// Runs this node's member of the metadata quorum, and provides access to the current cluster
@@ -236,6 +238,36 @@ public final class MetadataQuorum implements AutoCloseable {
         }
     }
 
+    /// Starts a member that can leave the quorum while its node keeps running.
+    ///
+    /// @param onStopped called instead of `halt`, possibly several times, once Ratis has stopped
+    ///   the member. Ratis does so when the voter was removed, but also after a failure. Must not
+    ///   block.
+    /// @see #start(QuorumConfig, ConfigValidator, HaltCallback)
+    public static MetadataQuorum start(
+            QuorumConfig config,
+            ConfigValidator configValidator,
+            HaltCallback halt,
+            Consumer<String> onStopped) {
+        return start(
+                config,
+                configValidator,
+                (reason, cause) -> {
+                    if (reason.equals(MetadataStateMachine.STOPPED)) {
+                        onStopped.accept(reason);
+                    } else {
+                        halt.halt(reason, cause);
+                    }
+                });
+    }
+
+    /// Checks that a member could listen at `listener` now.
+    ///
+    /// @throws QuorumException.BindFailed if the port cannot be bound
+    public static void checkListener(QuorumConfig.Listener listener) {
+        var _ = QuorumPortChecker.check(listener);
+    }
+
     /// Returns the identity of this node's metadata directory.
     public DirectoryIdentity identity() {
         return directory.identity();
@@ -339,6 +371,21 @@ public final class MetadataQuorum implements AutoCloseable {
     /// Returns the node ids of the voters in this node's view of the configuration.
     public List<Integer> voters() {
         return log.voters().stream().map(voter -> RaftPeerIds.nodeId(voter.getId())).toList();
+    }
+
+    /// Returns the log index of this node's view of the configuration.
+    public long votersIndex() {
+        return log.votersIndex();
+    }
+
+    /// Returns the voters, or empty if this node is not the leader or a change is in progress.
+    public Optional<CommittedVoters> committedVoters() {
+        return log.committedVoters();
+    }
+
+    /// Returns whether a running voter has this node's id, or that has not been ruled out yet.
+    public boolean mayBeDuplicate() {
+        return gate.duplicates().mayBeDuplicate();
     }
 
     /// Returns this node's current view of the quorum.

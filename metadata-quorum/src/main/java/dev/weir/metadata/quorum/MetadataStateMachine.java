@@ -43,8 +43,8 @@ final class MetadataStateMachine extends BaseStateMachine {
     /// both possible causes, because a removed voter does not always learn that it was removed.
     static final String STOPPED =
             "the metadata quorum stopped unexpectedly on this node: either this voter was removed"
-                + " (list the voters with 'weir cluster quorum'; to add it again, see 'Replace a"
-                + " machine' in docs/guides/operations.md), or Ratis failed";
+                    + " (list the voters with 'weir cluster quorum'; if so, restart the node, which"
+                    + " then runs as an observer), or Ratis failed";
 
     private final MetadataSnapshotStore snapshots = new MetadataSnapshotStore();
     private final MetadataLogListener listener;

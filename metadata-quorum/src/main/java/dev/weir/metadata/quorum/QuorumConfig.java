@@ -21,6 +21,8 @@ import java.util.UUID;
 ///   the first start; afterwards the stored Raft configuration applies.
 /// @param tuning the timeouts and limits
 /// @param meters the registry for Ratis metrics
+/// @param isJoining whether a member without a log waits to be added to an existing quorum,
+///   regardless of `voters`
 public record QuorumConfig(
         Path directory,
         int nodeId,
@@ -28,10 +30,23 @@ public record QuorumConfig(
         Listener listener,
         List<Voter> voters,
         Tuning tuning,
-        MeterRegistry meters) {
+        MeterRegistry meters,
+        boolean isJoining) {
 
     public QuorumConfig {
         voters = List.copyOf(voters);
+    }
+
+    /// Creates the configuration of a member that takes its initial role from `voters`.
+    public QuorumConfig(
+            Path directory,
+            int nodeId,
+            @Nullable UUID clusterId,
+            Listener listener,
+            List<Voter> voters,
+            Tuning tuning,
+            MeterRegistry meters) {
+        this(directory, nodeId, clusterId, listener, voters, tuning, meters, false);
     }
 
     /// The quorum's listen address. Ratis cannot share a port with the broker's services.

@@ -113,6 +113,33 @@ final class RaftGroupDirectory {
                 .resolve(VOTERS_FILE);
     }
 
+    /// Returns the number of voters in the voters file, or 0 if there is no such file.
+    static int storedVoterCount(MetadataDirectory directory) {
+        var file = votersFile(directory);
+        try {
+            return Files.exists(file)
+                    ? LogEntryProto.parseFrom(Files.readAllBytes(file))
+                            .getConfigurationEntry()
+                            .getPeersCount()
+                    : 0;
+        } catch (IOException e) {
+            throw new QuorumException.Io(file, "read", e);
+        }
+    }
+
+    /// Returns whether the storage has a log segment or a voters file.
+    static boolean hasLog(Path directory, DirectoryIdentity identity) {
+        var current = groupPath(directory, identity).resolve("current");
+        if (!Files.isDirectory(current)) {
+            return false;
+        }
+        try (var files = Files.newDirectoryStream(current, "{log_*," + VOTERS_FILE + "}")) {
+            return files.iterator().hasNext();
+        } catch (IOException e) {
+            throw new QuorumException.Io(current, "list", e);
+        }
+    }
+
     /// Moves a corrupt voters file aside. Ratis can start without the file, but not with an invalid
     /// one.
     private static void quarantineIfCorrupt(Path file) {

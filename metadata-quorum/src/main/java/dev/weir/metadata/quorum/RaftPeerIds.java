@@ -43,16 +43,13 @@ final class RaftPeerIds {
         return (host.indexOf(':') < 0 ? host : "[" + host + "]") + ":" + port;
     }
 
+    static RaftPeer peer(QuorumVoter voter) {
+        var endpoint = voter.endpoint();
+        return peer(voter.nodeId() + "-" + voter.directoryId(), endpoint.host(), endpoint.port());
+    }
+
     static QuorumVoter voter(RaftPeer peer) {
-        var address = peer.getAddress();
-        var colon = address.lastIndexOf(':');
-        var host = address.substring(0, colon);
-        var isBracketed = host.startsWith("[") && host.endsWith("]");
         return new QuorumVoter(
-                nodeId(peer.getId()),
-                directoryId(peer.getId()),
-                new Endpoint(
-                        isBracketed ? host.substring(1, host.length() - 1) : host,
-                        Integer.parseInt(address.substring(colon + 1))));
+                nodeId(peer.getId()), directoryId(peer.getId()), Endpoint.parse(peer.getAddress()));
     }
 }

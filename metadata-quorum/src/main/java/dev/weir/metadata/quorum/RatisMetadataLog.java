@@ -5,6 +5,7 @@ import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.QuorumException;
 import dev.weir.metadata.controller.RetryingBrokerPortProbe;
 import dev.weir.metadata.controller.TcpBrokerPortProbe;
+import dev.weir.metadata.controller.core.CommittedVoters;
 import dev.weir.metadata.identity.DirectoryIdentity;
 import dev.weir.metadata.identity.MetadataDirectory;
 import dev.weir.metadata.log.MetadataLog;
@@ -12,6 +13,7 @@ import dev.weir.metadata.log.MetadataLogListener;
 import dev.weir.metadata.log.ProposalOutcome;
 import dev.weir.metadata.quorum.peer.GatedRaftTransport;
 import dev.weir.metadata.quorum.peer.VoterAdmissionGate;
+import dev.weir.metadata.record.QuorumVoter;
 
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -39,9 +41,12 @@ import org.slf4j.LoggerFactory;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -49,6 +54,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 
 /// Implements the [MetadataLog] with an embedded Apache Ratis server. The server has one Raft
 /// group, whose id is the cluster id.
@@ -107,7 +113,9 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
         var groupId = RaftGroupId.valueOf(identity.clusterId());
         var stateMachine = new MetadataStateMachine(listener, halt);
         var interceptor = new RaftRpcInterceptor(identity.peerId(), gate);
-        var properties = RatisProperties.of(directory.raftPath(), config, port);
+        var properties =
+                RatisProperties.of(
+                        directory.raftPath(), config, port, startsAsSoleVoter(config, directory));
         var parameters = parameters(interceptor);
         GatedRaftTransport.install(properties, parameters, gate);
         var threads = new HaltingThreadGroup(identity.peerId(), halt);
@@ -141,6 +149,12 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
         }
     }
 
+    /// Prefers the stored voters, because the configured ones are outdated after a voter change.
+    private static boolean startsAsSoleVoter(QuorumConfig config, MetadataDirectory directory) {
+        int stored = RaftGroupDirectory.storedVoterCount(directory);
+        return stored == 0 ? peers(config, directory.identity(), 1).size() == 1 : stored == 1;
+    }
+
     private static Parameters parameters(RaftRpcInterceptor interceptor) {
         var parameters = new Parameters();
         GrpcConfigKeys.Server.setServicesCustomizer(parameters, interceptor);
@@ -148,6 +162,9 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
     }
 
     private static List<RaftPeer> peers(QuorumConfig config, DirectoryIdentity identity, int port) {
+        if (config.isJoining()) {
+            return List.of();
+        }
         if (config.voters().isEmpty()) {
             return List.of(RaftPeerIds.peer(identity.peerId(), config.listener().host(), port));
         }
@@ -189,6 +206,34 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
     /// Returns the voters in the latest Raft configuration that this node knows.
     Collection<RaftPeer> voters() {
         return division.getRaftConf().getCurrentPeers();
+    }
+
+    /// Returns the log index of the latest Raft configuration that this node knows.
+    long votersIndex() {
+        return division.getRaftConf().getLogEntryIndex();
+    }
+
+    /// Returns the voters if this node is the leader and their configuration is committed.
+    Optional<CommittedVoters> committedVoters() {
+        var configuration = division.getRaftConf();
+        if (!division.getInfo().isLeaderReady()
+                || !configuration.getPreviousPeers().isEmpty()
+                || configuration.getLogEntryIndex() > lastCommittedIndex()) {
+            return Optional.empty();
+        }
+        var liveness = liveVoters();
+        var voters = new TreeMap<Integer, QuorumVoter>();
+        var live = new HashSet<Integer>();
+        for (var peer : configuration.getCurrentPeers()) {
+            var id = peer.getId();
+            voters.put(RaftPeerIds.nodeId(id), RaftPeerIds.voter(peer));
+            if (id.equals(peerId()) || liveness.isLive(id, timeouts.maxRpcTimeoutMs())) {
+                live.add(RaftPeerIds.nodeId(id));
+            }
+        }
+        return Optional.of(
+                new CommittedVoters(
+                        configuration.getLogEntryIndex(), List.copyOf(voters.values()), live));
     }
 
     /// Returns whether this voter is currently a follower of `leader`.
@@ -421,10 +466,15 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
     ///
     /// @return false if this node is still the leader
     boolean transferLeadership() {
+        return transferLeadership(_ -> true);
+    }
+
+    /// Transfers leadership to one of the voters that `isEligible` accepts.
+    boolean transferLeadership(Predicate<RaftPeerId> isEligible) {
         if (!division.getInfo().isLeader()) {
             return true;
         }
-        var successors = liveVoters().peerIds();
+        var successors = liveVoters().peerIds().stream().filter(isEligible).toList();
         for (var peerId : successors) {
             if (transferTo(peerId)) {
                 return true;

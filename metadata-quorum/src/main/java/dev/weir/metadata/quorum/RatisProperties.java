@@ -19,12 +19,12 @@ final class RatisProperties {
 
     private RatisProperties() {}
 
-    static RaftProperties of(Path raftPath, QuorumConfig config, int port) {
+    static RaftProperties of(Path raftPath, QuorumConfig config, int port, boolean isSoleVoter) {
         var properties = new RaftProperties();
         // The default directory is under /tmp.
         RaftServerConfigKeys.setStorageDir(properties, List.of(raftPath.toFile()));
         network(properties, config.listener().host(), port);
-        var isSoleVoter = config.voters().size() <= 1;
+
         elections(properties, config.tuning(), isSoleVoter);
         log(properties, config.tuning().snapshots());
         snapshots(properties, config.tuning().snapshots());

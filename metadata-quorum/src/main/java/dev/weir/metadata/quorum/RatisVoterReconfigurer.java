@@ -9,6 +9,7 @@ import dev.weir.metadata.controller.core.CommandRejection;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand.AddVoter;
 import dev.weir.metadata.controller.core.ControllerCommand.RemoveVoter;
+import dev.weir.metadata.controller.core.ControllerCommand.ReplaceVoters;
 import dev.weir.metadata.controller.core.ControllerCommand.VoterCommand;
 import dev.weir.metadata.record.QuorumVoter;
 
@@ -28,6 +29,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -35,9 +37,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 
-/// Adds and removes quorum voters, one at a time, by changing the Raft configuration. Each change
-/// is a compare-and-set against the configuration that it was validated on (ADR 0005).
+/// Adds and removes quorum voters by changing the Raft configuration. Each change is a
+/// compare-and-set against the configuration that it was validated on (ADR 0005).
 ///
 /// Each change runs on its own thread, because a leadership transfer blocks.
 final class RatisVoterReconfigurer implements VoterReconfigurer {
@@ -70,10 +73,7 @@ final class RatisVoterReconfigurer implements VoterReconfigurer {
     @Override
     public CompletionStage<CommandOutcome> change(VoterCommand command) {
         if (!isChanging.compareAndSet(false, true)) {
-            return CompletableFuture.completedFuture(
-                    rejected(
-                            CommandRejection.Code.VOTER_CHANGE_IN_PROGRESS,
-                            "another voter change is in progress"));
+            return CompletableFuture.completedFuture(inProgress());
         }
         var future = new CompletableFuture<CommandOutcome>();
         var _ =
@@ -104,6 +104,7 @@ final class RatisVoterReconfigurer implements VoterReconfigurer {
         }
         return switch (command) {
             case AddVoter(var voter) -> add(voter);
+            case ReplaceVoters(var expected, var next) -> replace(peers(expected), peers(next));
             case RemoveVoter(var nodeId, var directoryId) ->
                     remove(RaftPeerId.valueOf(nodeId + "-" + directoryId));
         };
@@ -112,11 +113,7 @@ final class RatisVoterReconfigurer implements VoterReconfigurer {
     private CommandOutcome add(QuorumVoter voter) {
         var current = log.voters();
         var endpoint = voter.endpoint();
-        var added =
-                RaftPeerIds.peer(
-                        voter.nodeId() + "-" + voter.directoryId(),
-                        endpoint.host(),
-                        endpoint.port());
+        var added = RaftPeerIds.peer(voter);
         var next = new ArrayList<RaftPeer>();
         for (var peer : current) {
             if (peer.getId().equals(added.getId())) {
@@ -133,6 +130,14 @@ final class RatisVoterReconfigurer implements VoterReconfigurer {
                         CommandRejection.Code.VOTER_NOT_READY,
                         "%s is already the address of voter %d"
                                 .formatted(peer.getAddress(), RaftPeerIds.nodeId(peer.getId())));
+            } else if (RaftPeerIds.voter(peer).endpoint().isLoopback() && !endpoint.isLoopback()) {
+                return rejected(
+                        CommandRejection.Code.VOTER_NOT_READY,
+                        "voter %d is recorded at the loopback address %s, which %s cannot reach; use 'weir cluster voters', which records its current address"
+                                .formatted(
+                                        RaftPeerIds.nodeId(peer.getId()),
+                                        peer.getAddress(),
+                                        endpoint.host()));
             } else {
                 next.add(peer);
             }
@@ -143,11 +148,48 @@ final class RatisVoterReconfigurer implements VoterReconfigurer {
             return rejected(
                     CommandRejection.Code.VOTER_NOT_READY,
                     "the new voter does not respond: no process is listening at "
-                            + added.getAddress());
+                            + added.getAddress()
+                            + "; start its node, and pass the entry that 'weir format' printed");
         }
         next.add(added);
-        // The new voter counts as live, because it must catch up before it votes.
-        return checkQuorumRisk(next, added.getId()).orElseGet(() -> reconfigure(current, next));
+        return checkQuorumRisk(current, next).orElseGet(() -> reconfigure(current, next));
+    }
+
+    private CommandOutcome replace(List<RaftPeer> expected, List<RaftPeer> next) {
+        if (log.committedVoters().isEmpty()) {
+            return inProgress();
+        }
+        var current = log.voters();
+        if (ids(current).equals(ids(next))) {
+            return currentVoters();
+        }
+        if (!ids(current).equals(ids(expected))) {
+            return changedConcurrently();
+        }
+        return checkQuorumRisk(current, next).orElseGet(() -> handOverOrReconfigure(current, next));
+    }
+
+    /// Transfers the leadership if the change removes this leader. Otherwise the quorum would have
+    /// no leader for an election timeout.
+    private CommandOutcome handOverOrReconfigure(
+            Collection<RaftPeer> current, List<RaftPeer> next) {
+        if (ids(next).contains(log.peerId())) {
+            return reconfigure(current, next);
+        }
+        return log.transferLeadership(ids(next)::contains)
+                ? notController()
+                : rejected(
+                        CommandRejection.Code.QUORUM_AT_RISK,
+                        "the voter to remove is the quorum leader, and no other voter took over"
+                                + " its leadership");
+    }
+
+    private static List<RaftPeer> peers(List<QuorumVoter> voters) {
+        return voters.stream().map(RaftPeerIds::peer).toList();
+    }
+
+    private static Set<RaftPeerId> ids(Collection<RaftPeer> peers) {
+        return peers.stream().map(RaftPeer::getId).collect(Collectors.toSet());
     }
 
     /// Returns false if connections to the endpoint are refused for [#LISTEN_TIMEOUT_MS].
@@ -173,26 +215,15 @@ final class RatisVoterReconfigurer implements VoterReconfigurer {
                             .formatted(
                                     RaftPeerIds.nodeId(removed), RaftPeerIds.directoryId(removed)));
         }
-        var rejection = checkQuorumRisk(next, removed);
-        if (rejection.isPresent()) {
-            return rejection.get();
-        }
-        if (removed.equals(log.peerId())) {
-            return log.transferLeadership()
-                    ? notController()
-                    : rejected(
-                            CommandRejection.Code.QUORUM_AT_RISK,
-                            "the voter to remove is the quorum leader, and no other voter took over"
-                                    + " its leadership");
-        }
-        return reconfigure(current, next);
+        return checkQuorumRisk(current, next).orElseGet(() -> handOverOrReconfigure(current, next));
     }
 
     /// Returns a rejection unless a majority of the new voter set is live. Only responses received
-    /// after this call count, because a voter may have died just after its previous one.
-    ///
-    /// @param changed the voter being added or removed, whose liveness is not checked
-    private Optional<CommandOutcome> checkQuorumRisk(List<RaftPeer> next, RaftPeerId changed) {
+    /// after this call count, because a voter may have died just after its previous one. A new
+    /// voter counts as live, because it must catch up before it votes.
+    private Optional<CommandOutcome> checkQuorumRisk(
+            Collection<RaftPeer> current, List<RaftPeer> next) {
+        var currentIds = ids(current);
         var startNs = System.nanoTime();
         while (true) {
             var elapsedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNs);
@@ -202,7 +233,7 @@ final class RatisVoterReconfigurer implements VoterReconfigurer {
                             .map(RaftPeer::getId)
                             .filter(
                                     id ->
-                                            id.equals(changed)
+                                            !currentIds.contains(id)
                                                     || id.equals(log.peerId())
                                                     || liveness.isLive(id, elapsedMs - 1))
                             .count();
@@ -243,15 +274,17 @@ final class RatisVoterReconfigurer implements VoterReconfigurer {
             case ReconfigurationTimeoutException _ ->
                     rejected(
                             CommandRejection.Code.VOTER_NOT_READY,
-                            "the new voter did not respond or did not catch up in time");
-            case ReconfigurationInProgressException _ ->
+                            "a new voter did not respond or did not catch up in time; check that"
+                                    + " the other voters can reach its quorum address");
+            case ReconfigurationInProgressException _ -> inProgress();
+            // Ratis uses this exception for both cases, and only its message tells them apart.
+            case SetConfigurationException e
+                    when String.valueOf(e.getMessage()).contains("changes a majority") ->
                     rejected(
-                            CommandRejection.Code.VOTER_CHANGE_IN_PROGRESS,
-                            "another voter change is in progress");
-            case SetConfigurationException _ ->
-                    rejected(
-                            CommandRejection.Code.VOTER_CHANGE_IN_PROGRESS,
-                            "the voters were changed concurrently");
+                            CommandRejection.Code.QUORUM_AT_RISK,
+                            "the new voters would be half of the quorum or more; add them in"
+                                    + " several steps, as 'weir cluster voters' does");
+            case SetConfigurationException _ -> changedConcurrently();
             case null, default -> new CommandOutcome.Unknown(String.valueOf(failure));
         };
     }
@@ -263,6 +296,18 @@ final class RatisVoterReconfigurer implements VoterReconfigurer {
                         .sorted(Comparator.comparingInt(QuorumVoter::nodeId))
                         .toList();
         return new CommandOutcome.Committed(new CommandResult.VotersUpdated(voters), 0);
+    }
+
+    private static CommandOutcome inProgress() {
+        return rejected(
+                CommandRejection.Code.VOTER_CHANGE_IN_PROGRESS,
+                "another voter change is in progress");
+    }
+
+    private static CommandOutcome changedConcurrently() {
+        return rejected(
+                CommandRejection.Code.VOTER_CHANGE_IN_PROGRESS,
+                "the voters were changed concurrently");
     }
 
     private CommandOutcome notController() {

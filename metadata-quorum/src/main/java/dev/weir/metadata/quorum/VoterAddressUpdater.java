@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
+import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.quorum.peer.VoterAdmissionGate;
 import dev.weir.metadata.quorum.peer.VoterProbe;
 
@@ -71,7 +72,13 @@ final class VoterAddressUpdater {
         return (voter.getId().equals(log.peerId())
                         ? addresses.configured(id)
                         : addresses.announced(id))
-                .filter(address -> !address.equals(voter.getAddress()));
+                .filter(address -> !address.equals(voter.getAddress()))
+                // The entry of a cluster's first node may be left over from before it had peers.
+                .filter(address -> !isLoopback(address) || isLoopback(voter.getAddress()));
+    }
+
+    private static boolean isLoopback(String address) {
+        return Endpoint.parse(address).isLoopback();
     }
 
     private void updateSafely() {

@@ -9,6 +9,7 @@ import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand.AddVoter;
 import dev.weir.metadata.controller.core.ControllerCommand.RemoveVoter;
+import dev.weir.metadata.controller.core.ControllerCommand.ReplaceVoters;
 import dev.weir.metadata.controller.core.ControllerCommand.VoterCommand;
 import dev.weir.metadata.record.QuorumVoter;
 
@@ -215,6 +216,31 @@ class VoterChangeTest {
         assertThat(rejectionCode(new RemoveVoter(1, voter.directoryId())))
                 .isEqualTo(Code.QUORUM_AT_RISK);
         assertThat(change(new AddVoter(voter))).containsExactly(voter);
+    }
+
+    @Test
+    void namesTheCauseOfRefusedReplacement() {
+        cluster.startAll(1);
+        var sole = cluster.voter(1);
+        var second = cluster.format(2);
+        var remote = new QuorumVoter(3, UUID.randomUUID(), new Endpoint("192.0.2.1", 9401));
+
+        assertThat(
+                        cluster.decide(
+                                        new ReplaceVoters(
+                                                List.of(sole), List.of(sole, second, remote)))
+                                .toString())
+                .contains("QUORUM_AT_RISK", "in several steps");
+        assertThat(
+                        cluster.decide(
+                                        new ReplaceVoters(
+                                                List.of(sole, remote), List.of(sole, second)))
+                                .toString())
+                .contains("VOTER_CHANGE_IN_PROGRESS", "changed concurrently");
+        assertThat(cluster.decide(new AddVoter(remote)).toString())
+                .contains("VOTER_NOT_READY", "loopback address");
+        assertThat(change(new ReplaceVoters(List.of(sole, second), List.of(sole))))
+                .containsExactly(sole);
     }
 
     @Test

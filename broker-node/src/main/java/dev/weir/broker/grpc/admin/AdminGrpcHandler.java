@@ -8,6 +8,8 @@ import dev.weir.api.v1.AlterConfigsRequest;
 import dev.weir.api.v1.AlterConfigsResponse;
 import dev.weir.api.v1.AlterTopicRequest;
 import dev.weir.api.v1.AlterTopicResponse;
+import dev.weir.api.v1.AlterVotersRequest;
+import dev.weir.api.v1.AlterVotersResponse;
 import dev.weir.api.v1.ConfigScope;
 import dev.weir.api.v1.CreateTopicRequest;
 import dev.weir.api.v1.CreateTopicResponse;
@@ -32,6 +34,8 @@ import dev.weir.api.v1.RemoveBrokerRequest;
 import dev.weir.api.v1.RemoveBrokerResponse;
 import dev.weir.api.v1.RemoveVoterRequest;
 import dev.weir.api.v1.RemoveVoterResponse;
+import dev.weir.api.v1.ReplaceVoterRequest;
+import dev.weir.api.v1.ReplaceVoterResponse;
 import dev.weir.api.v1.ReplicaList;
 import dev.weir.api.v1.SalvagePartitionRequest;
 import dev.weir.api.v1.SalvagePartitionResponse;
@@ -350,6 +354,44 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                                         request.getAllowDeletion(),
                                         caller)
                                 .thenApply(StorageAdminMessages::orphans));
+    }
+
+    @Override
+    public void alterVoters(
+            AlterVotersRequest request, StreamObserver<AlterVotersResponse> responseObserver) {
+        calls.execute(
+                responseObserver,
+                caller ->
+                        adminServices
+                                .voters()
+                                .alterVoters(
+                                        request.getNodeIdsList(),
+                                        VoterChangeMessages.maxSteps(request),
+                                        caller)
+                                .thenApply(VoterChangeMessages::change)
+                                .thenApply(
+                                        change ->
+                                                AlterVotersResponse.newBuilder()
+                                                        .setChange(change)
+                                                        .build()));
+    }
+
+    @Override
+    public void replaceVoter(
+            ReplaceVoterRequest request, StreamObserver<ReplaceVoterResponse> responseObserver) {
+        calls.execute(
+                responseObserver,
+                caller ->
+                        adminServices
+                                .voters()
+                                .replaceVoter(
+                                        request.getNodeId(), request.getValidateOnly(), caller)
+                                .thenApply(VoterChangeMessages::change)
+                                .thenApply(
+                                        change ->
+                                                ReplaceVoterResponse.newBuilder()
+                                                        .setChange(change)
+                                                        .build()));
     }
 
     @Override

@@ -80,7 +80,10 @@ final class QuorumFindings {
                         quorum.marginText()
                                 + " Check that the node is running and that node "
                                 + quorum.controllerId()
-                                + " can connect to this address.")
+                                + " can connect to this address. If its disk was replaced, run"
+                                + " 'weir cluster replace-voter "
+                                + voter.nodeId()
+                                + "'.")
                 .withCommand(COMMAND);
     }
 }

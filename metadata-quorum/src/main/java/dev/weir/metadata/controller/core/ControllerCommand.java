@@ -30,6 +30,7 @@ public sealed interface ControllerCommand {
         return switch (this) {
             case GetRegistration _,
                     AddVoter _,
+                    ReplaceVoters _,
                     StartShutdown _,
                     AllocateProducerIds _,
                     ReportLogEnds _,
@@ -460,6 +461,20 @@ public sealed interface ControllerCommand {
     /// Removes a voter, whether or not it is running. Rejected if the remaining live voters would
     /// not form a majority.
     record RemoveVoter(int nodeId, UUID directoryId) implements VoterCommand {}
+
+    /// Adds and removes any number of voters in one Raft configuration change. New voters must be
+    /// waiting to join, and must be fewer than the voters that stay, except that a sole voter can
+    /// add a second one. Succeeds without a change if the quorum already has the `next` voters.
+    ///
+    /// @param expected the voters on which the change was planned; rejected if they have changed
+    /// @param next the voters after the change, with the addresses to record
+    record ReplaceVoters(List<QuorumVoter> expected, List<QuorumVoter> next)
+            implements VoterCommand {
+        public ReplaceVoters {
+            expected = List.copyOf(expected);
+            next = List.copyOf(next);
+        }
+    }
 
     /// Identifies a topic by name or by id.
     sealed interface TopicRef {

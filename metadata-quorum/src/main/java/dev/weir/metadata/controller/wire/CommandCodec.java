@@ -37,6 +37,7 @@ import dev.weir.metadata.v1.FaultyReplica;
 import dev.weir.metadata.v1.FinalizeUpgrade;
 import dev.weir.metadata.v1.LogEnd;
 import dev.weir.metadata.v1.RegisterBroker;
+import dev.weir.metadata.v1.ReplaceVoters;
 import dev.weir.metadata.v1.ReportFailedDirectory;
 import dev.weir.metadata.v1.ReportFaultyReplicas;
 import dev.weir.metadata.v1.ReportIncompleteLeader;
@@ -137,6 +138,7 @@ public final class CommandCodec {
                                     .setLevel(level)
                                     .setValidateOnly(validateOnly));
             case ControllerCommand.AddVoter(var voter) -> message.setAddVoter(proto(voter));
+            case ControllerCommand.ReplaceVoters change -> message.setReplaceVoters(voters(change));
             case ControllerCommand.RemoveVoter(var node, var directory) ->
                     message.setRemoveVoter(
                             DirectoryRef.newBuilder()
@@ -197,12 +199,26 @@ public final class CommandCodec {
             case ADD_VOTER ->
                     new ControllerCommand.AddVoter(
                             MetadataProtoConverter.voter(message.getAddVoter()));
+            case REPLACE_VOTERS -> voters(message.getReplaceVoters());
             case REMOVE_VOTER ->
                     new ControllerCommand.RemoveVoter(
                             node(message.getRemoveVoter().getNodeId()),
                             id(message.getRemoveVoter().getDirectoryId()));
             case COMMAND_NOT_SET -> throw new IllegalArgumentException("the command is empty");
         };
+    }
+
+    private static ReplaceVoters.Builder voters(ControllerCommand.ReplaceVoters change) {
+        var message = ReplaceVoters.newBuilder();
+        change.expected().forEach(voter -> message.addExpected(proto(voter)));
+        change.next().forEach(voter -> message.addNext(proto(voter)));
+        return message;
+    }
+
+    private static ControllerCommand voters(ReplaceVoters message) {
+        return new ControllerCommand.ReplaceVoters(
+                message.getExpectedList().stream().map(MetadataProtoConverter::voter).toList(),
+                message.getNextList().stream().map(MetadataProtoConverter::voter).toList());
     }
 
     private static ControllerCommand membership(ChangeMembership message) {

@@ -16,9 +16,9 @@ import java.util.function.BooleanSupplier;
 /// Detects a process that has the node id of a running voter but a different metadata directory
 /// (ADR 0025).
 ///
-/// Such a process is not a voter, so it never reaches the controller. Instead, it calls the voter
-/// that has its node id once per second. A response shows that it is a duplicate rather than a
-/// replacement, and the call lets the voter report the duplicate too.
+/// Such a process is not a voter. Before it contacts the controller, it calls the voter that has
+/// its node id once per second. A response shows that it is a duplicate rather than a replacement,
+/// and the call lets the voter report the duplicate too.
 ///
 /// Thread-safe.
 public final class DuplicateVoterDetector implements AutoCloseable {
@@ -32,6 +32,7 @@ public final class DuplicateVoterDetector implements AutoCloseable {
     private volatile @Nullable VoterStatusClient caller;
     private volatile @Nullable String originalAddress;
     private volatile @Nullable Call lastCall;
+    private volatile boolean isUnchecked;
 
     DuplicateVoterDetector(String self) {
         this.self = self;
@@ -48,9 +49,11 @@ public final class DuplicateVoterDetector implements AutoCloseable {
                             boolean isAdded = isVoter.getAsBoolean();
                             originalAddress =
                                     !isAdded && responds(client, request) ? address : null;
+                            isUnchecked = false;
                             return isAdded ? Outcome.SETTLED : Outcome.UNSETTLED;
                         });
         caller = started;
+        isUnchecked = true;
         started.start();
     }
 
@@ -76,6 +79,11 @@ public final class DuplicateVoterDetector implements AutoCloseable {
         return Optional.ofNullable(lastCall)
                 .filter(call -> System.nanoTime() - call.timeNs() < REPORT_TTL_NS)
                 .map(Call::host);
+    }
+
+    /// Returns whether this process is a duplicate, or the first call has not ended yet.
+    public boolean mayBeDuplicate() {
+        return isUnchecked || originalAddress != null;
     }
 
     /// Returns a line for an operator if this process is the duplicate of a running voter.

@@ -231,6 +231,9 @@ public final class VoterAdmissionGate implements AutoCloseable {
     public ServerServiceDefinition service() {
         return ServerServiceDefinition.builder(SERVICE)
                 .addMethod(VoterStatusCodec.GET_STATUS, this::startCall)
+                .addMethod(
+                        VoterStatusCodec.LIST_BROKERS,
+                        BrokerAddressLookup.handler(clusterId, image))
                 .build();
     }
 

@@ -11,6 +11,8 @@ import dev.weir.metadata.quorum.peer.core.RaftLogPosition;
 import dev.weir.metadata.quorum.peer.core.RaftState;
 import dev.weir.metadata.quorum.peer.core.VoterIntegrityState;
 import dev.weir.metadata.quorum.peer.core.VoterPeerStatus;
+import dev.weir.metadata.v1.ListBrokersRequest;
+import dev.weir.metadata.v1.ListBrokersResponse;
 import dev.weir.metadata.v1.StoredVoterState;
 import dev.weir.metadata.v1.VoterDivergence;
 import dev.weir.metadata.v1.VoterLogEntry;
@@ -39,6 +41,14 @@ final class VoterStatusCodec {
                             new Marshaller<>(VoterStatusResponse.parser()))
                     .setType(MethodDescriptor.MethodType.UNARY)
                     .setFullMethodName(VoterAdmissionGate.SERVICE + "/GetStatus")
+                    .build();
+
+    static final MethodDescriptor<ListBrokersRequest, ListBrokersResponse> LIST_BROKERS =
+            MethodDescriptor.newBuilder(
+                            new Marshaller<>(ListBrokersRequest.parser()),
+                            new Marshaller<>(ListBrokersResponse.parser()))
+                    .setType(MethodDescriptor.MethodType.UNARY)
+                    .setFullMethodName(VoterAdmissionGate.SERVICE + "/ListBrokers")
                     .build();
 
     private VoterStatusCodec() {}

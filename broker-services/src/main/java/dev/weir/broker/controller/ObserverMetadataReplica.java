@@ -5,12 +5,11 @@ import dev.weir.api.internal.v1.MetadataFeedServiceGrpc;
 import dev.weir.api.internal.v1.QuorumView;
 import dev.weir.api.internal.v1.ReadHistoricalImageRequest;
 import dev.weir.api.internal.v1.ReadHistoricalImageResponse;
-import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.broker.metadata.MetadataReplica;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.MetadataException;
 import dev.weir.metadata.codec.MetadataProtoConverter;
 import dev.weir.metadata.common.Endpoint;
-import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.history.ImageLookupResult;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
@@ -18,30 +17,25 @@ import dev.weir.metadata.quorum.QuorumStatus;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.metadata.watch.ImagePublisher;
 import dev.weir.metadata.watch.ImageSubscription;
-import dev.weir.metadata.watch.ImageWatch;
 
-import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 
-import org.jspecify.annotations.Nullable;
-
 import java.util.List;
 import java.util.OptionalInt;
-import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.function.IntFunction;
+import java.util.function.Supplier;
 
-/// The [MetadataSource] of an observer (a broker that does not vote). It receives metadata updates
+/// The [MetadataReplica] of an observer (a broker that does not vote). It receives metadata updates
 /// from one voter at a time, and sends metadata history requests to the same voter.
 ///
 /// Thread-safe. Images are published on the feed thread.
-public final class ObserverMetadataSource implements MetadataSource, AutoCloseable {
+public final class ObserverMetadataReplica implements MetadataReplica, AutoCloseable {
 
     private static final UUID NO_DIRECTORY = new UUID(0, 0);
     private static final long HISTORY_READ_TIMEOUT_MS = 20_000;
@@ -50,36 +44,29 @@ public final class ObserverMetadataSource implements MetadataSource, AutoCloseab
     private final int nodeId;
     private final ImagePublisher publisher = new ImagePublisher();
     private final MetadataFeedClient feed;
-    private final RemoteControllerGateway gateway;
+    private final Runnable onLeaderChange;
     private volatile QuorumView view = QuorumView.getDefaultInstance();
     private volatile HaltCallback halt = (_, _) -> {};
 
-    /// @param bootstrap the internal addresses to try first; not empty
+    /// @param addresses returns the internal addresses to try besides those of the known voters
     /// @param channelFactory opens a new channel, which the feed shuts down
-    /// @param channels returns the channel for commands to a node's internal listener, or `null`
-    ///   for an unknown node
-    /// @param heartbeatChannels like `channels`, for heartbeats
-    public ObserverMetadataSource(
+    /// @param onLeaderChange called on the feed thread when the quorum leader may have changed
+    public ObserverMetadataReplica(
             UUID clusterId,
             int nodeId,
-            List<Endpoint> bootstrap,
+            Supplier<List<Endpoint>> addresses,
             Function<Endpoint, ManagedChannel> channelFactory,
-            IntFunction<@Nullable Channel> channels,
-            IntFunction<@Nullable Channel> heartbeatChannels) {
+            Runnable onLeaderChange) {
         this.clusterId = clusterId;
         this.nodeId = nodeId;
-        this.gateway =
-                new RemoteControllerGateway(
-                        new ControllerLocator(
-                                nodeId,
-                                null,
-                                this::leader,
-                                List::of,
-                                channels,
-                                heartbeatChannels,
-                                publisher::imageAtLeast));
+        this.onLeaderChange = onLeaderChange;
         this.feed =
-                new MetadataFeedClient(nodeId, bootstrap, channelFactory, new PublishingReceiver());
+                new MetadataFeedClient(nodeId, addresses, channelFactory, new PublishingReceiver());
+    }
+
+    /// Returns whether a voter that knows a leader is sending metadata.
+    public boolean isReceiving() {
+        return feed.isReceiving() && view.hasLeaderId();
     }
 
     /// Starts receiving metadata.
@@ -91,34 +78,15 @@ public final class ObserverMetadataSource implements MetadataSource, AutoCloseab
     }
 
     /// Returns the quorum leader that the current voter last reported, if any.
+    @Override
     public OptionalInt leader() {
         var latest = view;
         return latest.hasLeaderId() ? OptionalInt.of(latest.getLeaderId()) : OptionalInt.empty();
     }
 
     @Override
-    public ClusterImage image() {
-        return publisher.image();
-    }
-
-    @Override
-    public CompletionStage<ClusterImage> imageAtLeast(long offset) {
-        return publisher.imageAtLeast(offset);
-    }
-
-    @Override
     public ImageSubscription subscribe(ImageListener listener) {
         return publisher.subscribe(listener);
-    }
-
-    @Override
-    public ImageWatch watch(OptionalLong fromOffset, Runnable signal) {
-        return publisher.watch(fromOffset, signal);
-    }
-
-    @Override
-    public ControllerGateway gateway() {
-        return gateway;
     }
 
     @Override
@@ -132,8 +100,8 @@ public final class ObserverMetadataSource implements MetadataSource, AutoCloseab
                 leader(),
                 latest.getTerm(),
                 latest.getCommittedIndex(),
-                image().offset(),
-                image().offset(),
+                publisher.image().offset(),
+                publisher.image().offset(),
                 false,
                 true,
                 latest.getVotersList().stream()
@@ -169,7 +137,6 @@ public final class ObserverMetadataSource implements MetadataSource, AutoCloseab
 
     @Override
     public void close() {
-        gateway.close();
         feed.close();
         publisher.close();
     }
@@ -239,7 +206,7 @@ public final class ObserverMetadataSource implements MetadataSource, AutoCloseab
             if (image.offset() >= publisher.image().offset()) {
                 publisher.publish(image);
             }
-            gateway.onPossibleLeaderChange();
+            onLeaderChange.run();
         }
 
         @Override
@@ -263,7 +230,7 @@ public final class ObserverMetadataSource implements MetadataSource, AutoCloseab
         @Override
         public void onQuorum(QuorumView newView) {
             view = newView;
-            gateway.onPossibleLeaderChange();
+            onLeaderChange.run();
         }
     }
 }

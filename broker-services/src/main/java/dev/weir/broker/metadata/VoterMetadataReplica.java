@@ -4,50 +4,30 @@ package dev.weir.broker.metadata;
 import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.history.ImageLookupResult;
 import dev.weir.metadata.history.MetadataHistory;
-import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.QuorumStatus;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.metadata.watch.ImageSubscription;
-import dev.weir.metadata.watch.ImageWatch;
 
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 
-/// The [MetadataSource] of a quorum voter, which reads from the node's own replica of the metadata
+/// The [MetadataReplica] of a quorum voter, which reads from the node's own copy of the metadata
 /// log.
 ///
 /// @param quorum this node's member of the quorum
-/// @param gateway sends commands to the active controller, on this node or another
 /// @param historyExecutor a bounded executor for history reads, which take up to a few hundred
 ///   milliseconds
-public record QuorumMetadataSource(
-        MetadataQuorum quorum, ControllerGateway gateway, Executor historyExecutor)
-        implements MetadataSource {
-
-    @Override
-    public ClusterImage image() {
-        return quorum.image();
-    }
-
-    @Override
-    public CompletionStage<ClusterImage> imageAtLeast(long offset) {
-        return quorum.imageAtLeast(offset);
-    }
-
+public record VoterMetadataReplica(MetadataQuorum quorum, Executor historyExecutor)
+        implements MetadataReplica {
     @Override
     public ImageSubscription subscribe(ImageListener listener) {
         return quorum.subscribe(listener);
-    }
-
-    @Override
-    public ImageWatch watch(OptionalLong fromOffset, Runnable signal) {
-        return quorum.watch(fromOffset, signal);
     }
 
     @Override
@@ -70,5 +50,20 @@ public record QuorumMetadataSource(
     @Override
     public List<QuorumStatus.Progress> voterProgress() {
         return quorum.voterProgress();
+    }
+
+    @Override
+    public OptionalInt leader() {
+        return quorum.leaderHint();
+    }
+
+    @Override
+    public List<Integer> voters() {
+        return quorum.voters();
+    }
+
+    @Override
+    public ControllerGateway localController() {
+        return quorum.gateway();
     }
 }

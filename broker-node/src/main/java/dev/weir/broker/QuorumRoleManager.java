@@ -1,0 +1,413 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.controller.ControllerChangeListener;
+import dev.weir.broker.controller.ObserverMetadataReplica;
+import dev.weir.broker.controller.SwitchableMetadataSource;
+import dev.weir.broker.metadata.QuorumRole;
+import dev.weir.broker.metadata.QuorumRoleAdmin;
+import dev.weir.mailbox.NamedThreadFactory;
+import dev.weir.metadata.HaltCallback;
+import dev.weir.metadata.QuorumException;
+import dev.weir.metadata.common.Endpoint;
+import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.metadata.config.TopicDefaults;
+import dev.weir.metadata.image.RecoveryEpoch;
+import dev.weir.metadata.quorum.MetadataQuorum;
+import dev.weir.metadata.quorum.VoterDirectory;
+import dev.weir.metadata.record.QuorumVoter;
+
+import io.grpc.ManagedChannel;
+import io.micrometer.core.instrument.MeterRegistry;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/// Keeps a node in the role that the Raft configuration gives it, voter or observer, and changes
+/// the role while the node runs (ADR 0031).
+///
+/// | State | Quorum member | The node reads metadata from |
+/// |---|---|---|
+/// | Observer | none | a voter's feed |
+/// | Waiting to be added | running, not in its own configuration | a voter's feed |
+/// | Voter | running | its member |
+///
+/// A running member can do no harm, but the quorum may depend on it. A member is therefore stopped
+/// only when the leader reports a committed configuration that is newer than the member's and does
+/// not contain it.
+///
+/// Thread-safe. After [#start], the role changes only on the manager's own thread.
+final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(QuorumRoleManager.class);
+    private static final long CHECK_MS = 1_000;
+    private static final long POLL_MS = 10;
+
+    /// How long a removed voter keeps reading from its member while it opens a feed.
+    private static final long FEED_TIMEOUT_MS = 2_000;
+
+    /// How long the leader has to confirm the removal of a member that Ratis has stopped. Otherwise
+    /// Ratis is taken to have failed.
+    private static final long CONFIRM_TIMEOUT_MS = 10_000;
+
+    private static final long STOP_TIMEOUT_MS = 30_000;
+    private static final int MAX_QUEUED_REQUESTS = 32;
+
+    private final BrokerConfig config;
+    private final SwitchableMetadataSource source;
+    private final Function<Endpoint, ManagedChannel> channelFactory;
+    private final MeterRegistry meters;
+    private final HaltCallback halt;
+    private final VoterDirectory directory;
+    private final QuorumFinder finder;
+    private final ScheduledThreadPoolExecutor thread =
+            new ScheduledThreadPoolExecutor(1, new NamedThreadFactory("quorum-role"));
+    private final List<Consumer<MetadataQuorum>> memberSettings = new CopyOnWriteArrayList<>();
+    private final AtomicBoolean isCheckQueued = new AtomicBoolean();
+
+    private volatile @Nullable VoterMetadataAccess member;
+    private volatile @Nullable ObserverMetadataReplica observer;
+
+    /// The reason for which Ratis has stopped the current member; null while it runs.
+    private volatile @Nullable String stopReason;
+
+    private boolean hasLoggedReplacedDisk;
+
+    /// @param channelFactory opens a new channel to an internal listener
+    QuorumRoleManager(
+            BrokerConfig config,
+            SwitchableMetadataSource source,
+            Function<Endpoint, ManagedChannel> channelFactory,
+            MeterRegistry meters,
+            HaltCallback halt) {
+        this.config = config;
+        this.source = source;
+        this.channelFactory = channelFactory;
+        this.meters = meters;
+        this.halt = halt;
+        directory = new VoterDirectory(config.metadataDir());
+        finder = new QuorumFinder(config, channelFactory);
+    }
+
+    /// Takes the role that the metadata directory records, or the configured one if it records
+    /// none.
+    void start() {
+        if (directory.runsMember(!config.isObserver())) {
+            startMember();
+        }
+        var started = member;
+        if (started != null && started.quorum().isVoter()) {
+            source.switchTo(started.replica());
+        } else {
+            source.switchTo(startObserver());
+            checkSoon();
+        }
+        var _ =
+                thread.scheduleWithFixedDelay(
+                        this::checkSafely, CHECK_MS, CHECK_MS, TimeUnit.MILLISECONDS);
+    }
+
+    /// Returns the node's quorum member, if it runs one.
+    Optional<VoterMetadataAccess> member() {
+        return Optional.ofNullable(member);
+    }
+
+    /// Applies `setting` to the current member and to every later one.
+    void configureMembers(Consumer<MetadataQuorum> setting) {
+        memberSettings.add(setting);
+        member().ifPresent(running -> setting.accept(running.quorum()));
+    }
+
+    private VoterMetadataAccess startMember() {
+        boolean hasQuorum =
+                config.find(BrokerConfigKey.CLUSTER_BOOTSTRAP) != null
+                        || directory.wasEverRemoved();
+        var quorum =
+                MetadataQuorum.start(
+                        ComponentConfigs.quorum(config, meters, hasQuorum),
+                        ConfigKeys::validate,
+                        halt,
+                        this::onMemberStopped);
+        memberSettings.forEach(setting -> setting.accept(quorum));
+        var started = new VoterMetadataAccess(config, quorum);
+        member = started;
+        // A new voter can become the controller at once, and must then read from its own member.
+        var _ = quorum.subscribe(new ControllerChangeListener(this::checkSoonIfObserving));
+        return started;
+    }
+
+    private ObserverMetadataReplica startObserver() {
+        var started =
+                new ObserverMetadataReplica(
+                        config.clusterId(),
+                        config.nodeId(),
+                        this::feedAddresses,
+                        channelFactory,
+                        source::onPossibleLeaderChange);
+        observer = started;
+        started.start(halt);
+        return started;
+    }
+
+    /// Returns no address while another process may be running as the voter with this node id, so
+    /// that this one neither registers nor is rejected for good (ADR 0025).
+    private List<Endpoint> feedAddresses() {
+        return member().filter(running -> running.quorum().mayBeDuplicate()).isPresent()
+                ? List.of()
+                : finder.addresses();
+    }
+
+    private void onMemberStopped(String reason) {
+        stopReason = reason;
+        checkSoon();
+    }
+
+    private void checkSoonIfObserving() {
+        if (observer != null) {
+            checkSoon();
+        }
+    }
+
+    private void checkSoon() {
+        if (isCheckQueued.compareAndSet(false, true)) {
+            try {
+                thread.execute(this::checkSafely);
+            } catch (RejectedExecutionException e) {
+                LOG.debug("Not checking the quorum role because the node is shutting down", e);
+            }
+        }
+    }
+
+    private void checkSafely() {
+        isCheckQueued.set(false);
+        try {
+            check();
+        } catch (RuntimeException | Error e) {
+            if (!thread.isShutdown()) {
+                halt.halt("failed to update this node's role in the metadata quorum", e);
+            }
+        }
+    }
+
+    private void check() {
+        finder.remember(source);
+        var running = member;
+        var reason = stopReason;
+        if (running != null && reason != null) {
+            leaveOrHalt(running, reason);
+        } else if (running != null && running.quorum().isVoter()) {
+            readFrom(running);
+            if (running.quorum().leaderHint().isEmpty()) {
+                leaveIfRemoved(running);
+            }
+        } else if (readFromFeed().isReceiving()) {
+            warnIfDiskWasReplaced();
+        } else if (finder.findLeader().isEmpty()) {
+            finder.askConfiguredVoters();
+        }
+    }
+
+    private void readFrom(VoterMetadataAccess voter) {
+        var previous = observer;
+        if (previous != null) {
+            source.switchTo(voter.replica());
+            observer = null;
+            previous.close();
+            LOG.info("This node is now a voter of the metadata quorum");
+        }
+    }
+
+    private ObserverMetadataReplica readFromFeed() {
+        var current = observer;
+        if (current != null) {
+            return current;
+        }
+        var started = startObserver();
+        // Until the first response, an observer knows neither the leader nor the voters.
+        var _ = await(started::isReceiving, FEED_TIMEOUT_MS, POLL_MS);
+        source.switchTo(started);
+        return started;
+    }
+
+    private void leaveOrHalt(VoterMetadataAccess stopped, String reason) {
+        if (await(() -> isRemoved(stopped.quorum()), CONFIRM_TIMEOUT_MS, CHECK_MS / 10)) {
+            leave(stopped);
+        } else if (!thread.isShutdown()) {
+            halt.halt(reason, null);
+        }
+    }
+
+    private void leaveIfRemoved(VoterMetadataAccess running) {
+        // A member that is waiting to be added is not in the leader's configuration either.
+        if (running.quorum().isVoter() && isRemoved(running.quorum())) {
+            leave(running);
+        }
+    }
+
+    private boolean isRemoved(MetadataQuorum quorum) {
+        if (!quorum.divergences().isEmpty()) {
+            return false;
+        }
+        var ownMetadata = TopicDefaults.metadataId(quorum.image());
+        return finder.findLeader()
+                .filter(leader -> ownMetadata.isEmpty() || ownMetadata.equals(leader.metadataId()))
+                .flatMap(QuorumRole::committed)
+                .filter(committed -> committed.index() >= quorum.votersIndex())
+                // A voter from before a recovery must halt instead (ADR 0032).
+                .filter(
+                        committed ->
+                                RecoveryEpoch.of(committed.index())
+                                        == RecoveryEpoch.of(quorum.votersIndex()))
+                .filter(committed -> !committed.contains(quorum.identity().directoryId()))
+                .isPresent();
+    }
+
+    private void leave(VoterMetadataAccess removed) {
+        var _ = readFromFeed();
+        member = null;
+        removed.close();
+        stopReason = null;
+        directory.markRemoved();
+        LOG.info("This node was removed from the metadata quorum and continues as an observer");
+    }
+
+    private void warnIfDiskWasReplaced() {
+        var ownId = member().map(running -> running.quorum().identity().directoryId());
+        if (!hasLoggedReplacedDisk
+                && source.status().voters().stream()
+                        .anyMatch(
+                                voter ->
+                                        voter.nodeId() == config.nodeId()
+                                                && !ownId.equals(
+                                                        Optional.of(voter.directoryId())))) {
+            hasLoggedReplacedDisk = true;
+            LOG.warn(
+                    "The quorum lists this node with another metadata directory, so it runs as an"
+                        + " observer and the quorum lacks a voter. To make it a voter again, run:"
+                        + " weir cluster replace-voter {}",
+                    config.nodeId());
+        }
+    }
+
+    /// Polls `condition` until it holds, the timeout expires or the node shuts down.
+    private boolean await(BooleanSupplier condition, long timeoutMs, long pollMs) {
+        long endNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+        while (!condition.getAsBoolean()) {
+            if (thread.isShutdown() || System.nanoTime() - endNs > 0) {
+                return false;
+            }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(pollMs));
+        }
+        return true;
+    }
+
+    @Override
+    public CompletableFuture<QuorumRole> describe() {
+        var quorum = member().map(VoterMetadataAccess::quorum);
+        var image = source.image();
+        return CompletableFuture.completedFuture(
+                new QuorumRole(
+                        config.nodeId(),
+                        quorum.map(running -> running.identity().directoryId()),
+                        ComponentConfigs.endpoint(config.quorumAdvertisedAddress()),
+                        source.status().voters().stream()
+                                .flatMap(
+                                        voter ->
+                                                NodeMetadataAccess.address(image, voter.nodeId())
+                                                        .stream())
+                                .toList(),
+                        quorum.flatMap(MetadataQuorum::committedVoters),
+                        TopicDefaults.metadataId(image),
+                        config.foundsQuorum()));
+    }
+
+    @Override
+    public CompletableFuture<UUID> prepare(List<QuorumVoter> voters, boolean validateOnly) {
+        return submit(
+                () -> {
+                    // The node may not have noticed yet that it was removed earlier.
+                    refreshNow();
+                    try {
+                        return prepareNow(voters, validateOnly);
+                    } catch (QuorumException e) {
+                        throw new RefusedException(String.valueOf(e.getMessage()));
+                    }
+                });
+    }
+
+    private UUID prepareNow(List<QuorumVoter> voters, boolean validateOnly) {
+        VoterCandidateCheck.requireReachable(voters);
+        var running = member;
+        if (running == null) {
+            var directoryId = VoterCandidateCheck.requireStartable(config);
+            if (validateOnly) {
+                return directoryId;
+            }
+            directory.renew(config.nodeId(), config.clusterId());
+            running = startMember();
+        }
+
+        return running.quorum().identity().directoryId();
+    }
+
+    @Override
+    public CompletableFuture<?> refresh() {
+        return submit(
+                () -> {
+                    refreshNow();
+                    return true;
+                });
+    }
+
+    private void refreshNow() {
+        checkSafely();
+        member().ifPresent(this::leaveIfRemoved);
+    }
+
+    private <T> CompletableFuture<T> submit(Supplier<T> request) {
+        return thread.getQueue().size() > MAX_QUEUED_REQUESTS || thread.isShutdown()
+                ? CompletableFuture.failedFuture(
+                        new RejectedExecutionException("the node is busy or stopping"))
+                : CompletableFuture.supplyAsync(request, thread);
+    }
+
+    /// Waits for a role change that is in progress, and prevents further ones.
+    void stopChanging() {
+        thread.shutdown();
+        finder.cancel();
+        try {
+            if (!thread.awaitTermination(STOP_TIMEOUT_MS, TimeUnit.MILLISECONDS)) {
+                LOG.warn("A change of this node's quorum role did not finish before the shutdown");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /// Stops the feed and the member. Call [#stopChanging] first.
+    @Override
+    public void close() {
+        if (source.image().offset() > 0) {
+            finder.remember(source);
+        }
+        Optional.ofNullable(observer).ifPresent(ObserverMetadataReplica::close);
+        member().ifPresent(VoterMetadataAccess::close);
+    }
+}

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.quorum;
+
+import dev.weir.metadata.QuorumException;
+import dev.weir.metadata.identity.AtomicFile;
+import dev.weir.metadata.identity.DirectoryIdentity;
+import dev.weir.metadata.identity.MetadataDirectory;
+import dev.weir.metadata.quorum.peer.VoterIntegrityFile;
+import dev.weir.metadata.quorum.peer.core.VoterIntegrityState;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.UUID;
+
+/// Records in a metadata directory whether its node takes part in the quorum, so that the node
+/// keeps its role across restarts although `quorum.voters` is outdated (ADR 0031).
+///
+/// A directory with a Raft log belongs to a voter, unless the file `removed-voter` holds the
+/// directory's id. A node that becomes a voter again does so with a new directory id and an empty
+/// log.
+///
+/// The methods throw [QuorumException] if the directory cannot be read or written. Not thread-safe.
+///
+/// @param path the metadata directory, which need not be formatted
+public record VoterDirectory(Path path) {
+    private static final String REMOVED_FILE = "removed-voter";
+
+    /// The subdirectory that keeps the log of the previous identity.
+    private static final String PREVIOUS_LOG = "removed-voter-log";
+
+    /// Returns whether the node must run a quorum member when it starts.
+    ///
+    /// @param isConfigured whether its configuration file makes it a voter
+    public boolean runsMember(boolean isConfigured) {
+        // The member reports an interrupted recovery when it starts.
+        return RecoveryStaging.isPending(path) || (!isRemoved() && (isConfigured || hasLog()));
+    }
+
+    /// Returns whether the directory has received entries of the metadata log.
+    private boolean hasLog() {
+        return MetadataQuorum.identityOf(path)
+                .filter(identity -> RaftGroupDirectory.hasLog(path, identity))
+                .isPresent();
+    }
+
+    /// Returns whether the directory's current identity was removed from the quorum.
+    private boolean isRemoved() {
+        if (!wasEverRemoved()) {
+            return false;
+        }
+        var file = path.resolve(REMOVED_FILE);
+        try {
+            var directoryId = MetadataDirectory.identityOf(path).directoryId();
+            return Files.readString(file).strip().equals(directoryId.toString());
+        } catch (IOException e) {
+            throw new QuorumException.Io(file, "read", e);
+        }
+    }
+
+    /// Returns whether any identity of this directory was removed or replaced. This proves that the
+    /// cluster has a quorum, so the node must not start a new one.
+    public boolean wasEverRemoved() {
+        return Files.exists(path.resolve(REMOVED_FILE));
+    }
+
+    /// Records that the directory's current identity is not a voter. Durable on return.
+    public void markRemoved() {
+        var directoryId = MetadataDirectory.identityOf(path).directoryId();
+        AtomicFile.write(
+                path.resolve(REMOVED_FILE), (directoryId + "\n").getBytes(StandardCharsets.UTF_8));
+    }
+
+    /// Gives a directory that is not in use a new id and an empty log. The previous log is kept in
+    /// a subdirectory until the next call. Durable on return, and can be repeated after a crash.
+    public void renew(int nodeId, UUID clusterId) {
+        try (var held = MetadataDirectory.open(path, nodeId, clusterId)) {
+            // Until the new id is written, the marker keeps the old id from voting without its log.
+            markRemoved();
+            deleteTree(path.resolve(PREVIOUS_LOG));
+            RaftGroupDirectory.moveLog(held, path.resolve(PREVIOUS_LOG));
+            new VoterIntegrityFile(path).write(VoterIntegrityState.EMPTY);
+            var identity = new DirectoryIdentity(clusterId, nodeId, UUID.randomUUID());
+            RaftGroupDirectory.format(path, identity);
+            held.replaceIdentity(identity);
+        }
+    }
+
+    private static void deleteTree(Path root) {
+        if (!Files.exists(root)) {
+            return;
+        }
+        try (var files = Files.walk(root)) {
+            for (var file : files.toList().reversed()) {
+                Files.delete(file);
+            }
+        } catch (IOException e) {
+            throw new QuorumException.Io(root, "delete", e);
+        }
+    }
+}
