@@ -72,6 +72,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -79,6 +80,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /// Tests `weir backup` and the procedures of `docs/guides/backup.md` between two single-node
 /// clusters. Each test uses its own topics.
@@ -415,6 +417,61 @@ class BackupCommandTest {
         assertThat(dump(to, "table"))
                 .noneMatch(line -> line.contains("'k7'"))
                 .containsAll(dump(from, "table"));
+    }
+
+    /// Backs up a topic, and runs `change` after about 1 MB has been copied.
+    private CliRunResult createWhile(String topic, Runnable change) throws Exception {
+        try (var proxy = new PausingProxy(sourceNode.node().port(), 1_000_000)) {
+            var result =
+                    CompletableFuture.supplyAsync(
+                            () ->
+                                    CliRunResult.of(
+                                            "backup create "
+                                                    + backup
+                                                    + " --topic "
+                                                    + topic
+                                                    + proxy.options()));
+            proxy.paused().get(1, TimeUnit.MINUTES);
+            change.run();
+            proxy.resume();
+            return result.get();
+        }
+    }
+
+    @Test
+    void keysThatAreOverwrittenAndCompactedDuringRunAreAllBackedUp() throws Exception {
+        topic("hot", 1, Map.of("cleanup.policy", "compact", "segment.bytes", "1048576"));
+        fill("hot", 0, 60, 100_000);
+
+        createWhile(
+                        "hot",
+                        () ->
+                                await(
+                                        () -> {
+                                            fill("hot", 0, 60, 100_000);
+                                            return dump(from, "hot").stream()
+                                                    .noneMatch(
+                                                            line -> line.startsWith("0@000000058"));
+                                        }))
+                .succeeded();
+        restore("").succeeded();
+
+        var restored = String.join("\n", dump(to, "hot"));
+        assertThat(restored)
+                .contains(IntStream.range(0, 60).mapToObj(i -> "'k" + i + "'").toList());
+    }
+
+    @Test
+    void topicThatIsDeletedDuringRunIsLeftOut() throws Exception {
+        topic("vanishing", 1, Map.of());
+        fill("vanishing", 0, 60, 100_000);
+
+        var result = createWhile("vanishing", () -> source.admin().deleteTopic("vanishing"));
+
+        assertThat(result.succeeded()).contains("topics: 0,");
+        assertThat(result.err())
+                .contains("topic vanishing was deleted while it was being backed up");
+        assertThat(segments()).isEmpty();
     }
 
     @Test

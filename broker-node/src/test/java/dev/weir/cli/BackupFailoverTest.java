@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.ThreeNodeCluster;
 import dev.weir.client.ClientException;
 import dev.weir.client.NewTopic;
+import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 
 import org.junit.jupiter.api.AfterAll;
@@ -25,6 +26,7 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /// Tests `weir backup` while the leaders of a cluster of three nodes change.
 @Tag("long")
@@ -101,6 +103,45 @@ class BackupFailoverTest {
                                 + address(1));
         assertThat(smaller.succeeded()).containsPattern("orders +1 +1 +100 ");
         assertThat(smaller.err()).contains("gets min.insync.replicas=1");
+    }
+
+    /// Runs a command, and reassigns the only replica of `moving` to another node in the middle.
+    private static void runWhileReplicaIsReassigned(String command) throws Exception {
+        try (var proxy = new PausingProxy(cluster.node(1).port(), 1_000_000);
+                var client = WeirClient.connect(address(1))) {
+            var result =
+                    CompletableFuture.supplyAsync(() -> CliRunResult.of(command + proxy.options()));
+            proxy.paused().get(1, TimeUnit.MINUTES);
+            Supplier<List<Integer>> replicas =
+                    () -> client.admin().describeTopic("moving").partitions().getFirst().replicas();
+            var target = List.of(replicas.get().getFirst() % 3 + 1);
+            client.admin()
+                    .reassignments()
+                    .reassign(Map.of(new TopicPartition("moving", 0), target), false);
+            CliRunResult.await(
+                    () -> CliRunResult.of("topic list --bootstrap " + address(1)),
+                    _ -> replicas.get().equals(target));
+            proxy.resume();
+            assertThat(result.get().err()).doesNotContain("warning");
+            result.get().succeeded();
+        }
+    }
+
+    @Test
+    void createAndRestoreSurviveReassignment() throws Exception {
+        CliRunResult.of(
+                        "topic create moving --partitions 1 --replication-factor 1 --bootstrap "
+                                + address(1))
+                .succeeded();
+        produce(address(1), "none", 60, i -> record("moving", 0, i, 100_000));
+        var expected = dump(address(1), "moving");
+
+        runWhileReplicaIsReassigned("backup create " + backup + " --topic moving");
+        cluster.deleteTopic("moving");
+        cluster.awaitMetadataSync();
+        runWhileReplicaIsReassigned("backup restore " + backup);
+
+        assertThat(dump(address(1), "moving")).isEqualTo(expected);
     }
 
     @Test
