@@ -17,7 +17,7 @@ public final class ReassignmentFindings {
     private static final String CANCEL_ADVICE =
             "choose other target replicas with 'weir cluster reassign', or cancel with '"
                     + LIST_COMMAND
-                    + " --cancel'";
+                    + " --cancel TOPIC'";
 
     private ReassignmentFindings() {}
 
@@ -43,7 +43,7 @@ public final class ReassignmentFindings {
                                     List.of(),
                                     "there is no leader to copy from",
                                     "bring a replica back; the reassignment then continues"
-                                        + " automatically"));
+                                            + " automatically"));
             case ReassignmentStage.TargetUnavailable(int node) ->
                     Optional.of(targetUnavailable(image, node));
             case ReassignmentStage.TooFewInSync _ -> Optional.of(tooFewInSync(image, id));

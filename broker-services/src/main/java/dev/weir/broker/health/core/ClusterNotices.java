@@ -31,7 +31,7 @@ final class ClusterNotices {
                                     + (runningReassignments == 1 ? " is" : " are")
                                     + " being reassigned",
                             "The original replicas serve clients until the new ones have caught"
-                                + " up.",
+                                    + " up.",
                             ReassignmentFindings.LIST_COMMAND));
         }
         for (var broker : image.brokers().all()) {
@@ -113,7 +113,7 @@ final class ClusterNotices {
                                 + (names.size() == 1 ? " has" : " have")
                                 + " only one replica",
                         "Such a topic is unavailable while its node is down, and is lost if that"
-                            + " node's disk fails."
+                                + " node's disk fails."
                                 + (image.featureLevel() < FeatureLevelSet.REASSIGNMENT_LEVEL
                                         ? " Finalize the upgrade before you add replicas."
                                         : ""),
@@ -130,7 +130,7 @@ final class ClusterNotices {
                         .mapToInt(broker -> broker.registration().weirVersionMax())
                         .min()
                         .orElse(level);
-        if (level < FeatureLevelSet.MIN_WEIR_VERSION_LEVEL || supported <= level) {
+        if (supported <= level) {
             return Optional.empty();
         }
         return Optional.of(
@@ -139,7 +139,7 @@ final class ClusterNotices {
                         "All nodes support feature level %d, but the cluster is at level %d"
                                 .formatted(supported, level),
                         "Finalizing the upgrade enables the new features. Afterwards, older"
-                            + " versions no longer start.",
+                                + " versions no longer start.",
                         "weir cluster upgrade --finalize"));
     }
 }
