@@ -10,6 +10,7 @@ import { Topic } from "./topic.js";
 import { Groups } from "./groups.js";
 import { Group } from "./group.js";
 import { Nodes } from "./nodes.js";
+import { Reassignments } from "./reassignments.js";
 import { History } from "./history.js";
 
 // The pages by route. `key` is the shortcut after "g", and `subject` is the kind of finding that the menu badge counts.
@@ -36,6 +37,12 @@ export const PAGES = {
     component: Nodes,
     subject: "node",
     icon: html`<rect x="2" y="2.5" width="12" height="4.5" rx="1"/><rect x="2" y="9" width="12" height="4.5" rx="1"/><path d="M4.5 4.75h.01M4.5 11.25h.01"/>`,
+  },
+  reassignments: {
+    title: "Reassignments",
+    key: "r",
+    component: Reassignments,
+    icon: html`<path d="M2 5.5h10M9.5 3 12 5.5 9.5 8M14 10.5H4M6.5 8 4 10.5 6.5 13"/>`,
   },
   history: {
     title: "History",

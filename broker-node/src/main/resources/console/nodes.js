@@ -2,7 +2,8 @@
 import { html, useState } from "./preact.js";
 import { call, useCall } from "./api.js";
 import { Bar, Dialog, Status, Time, ErrorBanner, SkeletonRows } from "./components.js";
-import { NodeState, DiskUsage } from "./overview.js";
+import { NodeState, DiskUsage, isDecommissioned } from "./overview.js";
+import { Decommission } from "./plans.js";
 import { count, rate, plural } from "./format.js";
 
 const formatList = ids => (ids.length < 2 ? ids.join("") : `${ids.slice(0, -1).join(", ")} and ${ids.at(-1)}`);
@@ -54,13 +55,16 @@ function Quorum({ health }) {
 export function Nodes({ health }) {
   const { data, error, atMs, refresh } = useCall("ClusterStatusService/DescribeNodes"),
     nodes = data?.nodes || [],
-    serving = nodes.filter(each => each.serving && each.version).length,
-    [draining, setDraining] = useState();
+    members = nodes.filter(each => !isDecommissioned(each)),
+    serving = members.filter(each => each.serving && each.version).length,
+    [draining, setDraining] = useState(),
+    [isDecommissioning, setDecommissioning] = useState(false);
   const versions = [...new Set(nodes.map(each => each.version).filter(Boolean))];
   return html`
-    <div class="page-header"><div><h1>${data ? `${plural(serving, "node")} serving${serving < nodes.length ? `, ${nodes.length - serving} unavailable` : ""}` : " "}</h1><p>${data ? stopAdvice(nodes) : " "}</p></div></div>
+    <div class="page-header"><div><h1>${data ? `${plural(serving, "node")} serving${serving < members.length ? `, ${members.length - serving} unavailable` : ""}` : " "}</h1><p>${data ? stopAdvice(nodes) : " "}</p></div>
+      <button onClick=${() => setDecommissioning(true)}>Decommission a node…</button></div>
     <${ErrorBanner} error=${error} atMs=${atMs}/>
-    <section class="panel"><header><h2>Nodes</h2></header><table><thead><tr><th>Node</th><th>State</th><th class="wide-only">Address</th><th class="wide-only">Rack</th><th class="n wide-only">Leaders</th><th class="n wide-only">Replicas</th><th class="n wide-only" title="Produced by the clients that are connected to this node">Bytes in</th><th class="n wide-only">Bytes out</th><th class="wide-only">Up since</th><th>Safe to stop</th><td></td></tr></thead>
+    <section class="panel"><header><h2>Nodes</h2></header><table><thead><tr><th>Node</th><th>State</th><th class="wide-only">Address</th><th class="wide-only">Rack</th><th class="n wide-only">Leaders</th><th class="n wide-only">Replicas</th><th class="n wide-only" title="Produced by the clients that are connected to this node">Bytes in</th><th class="n wide-only">Bytes out</th><th class="wide-only">Up since</th><th class="wrap">Safe to stop</th><td></td></tr></thead>
       <tbody>${
         data
           ? nodes.map(each => {
@@ -68,7 +72,7 @@ export function Nodes({ health }) {
               return html`<tr key=${each.nodeId}><th scope="row">${each.nodeId}</th><td><${NodeState} node=${each}/></td><td class="wide-only">${each.address}</td><td class="wide-only">${each.rack || "–"}</td>
         <td class="n wide-only">${count(each.leaderships)}</td><td class="n wide-only">${count(each.replicas)}</td><td class="n wide-only">${rate(latest.writtenBytes)}</td><td class="n wide-only">${rate(latest.readBytes)}</td><td class="wide-only">${each.startedMs ? html`<${Time} ms=${each.startedMs}/>` : "–"}</td>
         <td title=${each.stopReason}>${!each.serving ? "–" : each.safeToStop ? "yes" : html`<${Status} kind="degraded">no</>`}</td>
-        <td class="n">${each.serving ? html`<button class="link" aria-label="Drain node ${each.nodeId}" onClick=${() => setDraining(each)}>Drain…</button>` : ""}</td></tr>`;
+        <td class="n">${each.serving && !isDecommissioned(each) ? html`<button class="link" aria-label="Drain node ${each.nodeId}" onClick=${() => setDraining(each)}>Drain…</button>` : ""}</td></tr>`;
             })
           : html`<${SkeletonRows} columns="11"/>`
       }</tbody></table></section>
@@ -84,6 +88,7 @@ export function Nodes({ health }) {
     <div class="cols half"><${Quorum} health=${health}/>
       <section class="panel"><header><h2>Versions</h2> <small>${versions.length === 1 ? "same on all nodes" : versions.length ? "mixed versions" : ""}</small></header>
         <table><thead><tr><th>Version</th><th>Nodes</th></tr></thead><tbody>${versions.map(each => html`<tr><th scope="row">${each}</th><td>${formatList(nodes.filter(n => n.version === each).map(n => n.nodeId))}</td></tr>`)}</tbody></table></section></div>
+    ${isDecommissioning && html`<${Decommission} nodes=${members} onClose=${() => setDecommissioning(false)}/>`}
     ${
       draining &&
       html`<${Drain} node=${draining} onClose=${() => {

@@ -43,10 +43,14 @@ function Traffic({ nodes }) {
   </section>`;
 }
 
+const SERVING_STATES = { MEMBERSHIP_JOINING: "joining", MEMBERSHIP_DECOMMISSIONING: "leaving" };
+export const isDecommissioned = node => node.membership === "MEMBERSHIP_DECOMMISSIONED";
 export const NodeState = ({ node }) =>
-  node.serving
-    ? html`<${Status} kind=${node.version ? "healthy" : "unknown"}>${node.version ? "serving" : "unresponsive"}</>`
-    : html`<${Status} kind="broken">fenced${Number(node.fencedSinceMs) > 0 ? html`, <${Time} ms=${node.fencedSinceMs}/>` : ""}</>`;
+  isDecommissioned(node)
+    ? html`<${Status} kind="idle">decommissioned</>`
+    : node.serving
+      ? html`<${Status} kind=${node.version ? "healthy" : "unknown"}>${node.version ? SERVING_STATES[node.membership] || "serving" : "unresponsive"}</>`
+      : html`<${Status} kind="broken">fenced${Number(node.fencedSinceMs) > 0 ? html`, <${Time} ms=${node.fencedSinceMs}/>` : ""}</>`;
 export const disk = node =>
   (node.directories || []).reduce(
     (sum, each) => [sum[0] + Number(each.totalBytes || 0), sum[1] + Number(each.freeBytes || 0)],
@@ -68,6 +72,14 @@ function ClusterFindings({ findings = [] }) {
   </>`;
 }
 
+const Notices = ({ notices }) =>
+  notices &&
+  html`<section class="panel" aria-label="Notices"><ol class="findings">${notices.map(
+    each => html`<li key=${each.title} data-status="idle"><div>
+      <h2>${/REASSIGN|DECOMMISSION/.test(each.code) ? html`<a href=${link("reassignments")}>${each.title}</a>` : each.title}</h2>
+      <p>${each.detail} ${each.command && html`<code>${each.command}</code>`}</p></div></li>`,
+  )}</ol></section>`;
+
 export function Overview({ health }) {
   const nodes = useCall("ClusterStatusService/DescribeNodes", {}, 15000),
     changes = useCall("ClusterStatusService/ListChanges", { max: 50 }, 30000);
@@ -77,6 +89,7 @@ export function Overview({ health }) {
     <div class="page-header"><div><h1>${error ? "The cluster's health is unknown" : data ? data.title : " "}</h1><p>${(!error && data?.detail) || " "}</p></div></div>
     <${ErrorBanner} error=${error} atMs=${atMs}/>
     <${ClusterFindings} findings=${data?.findings}/>
+    <${Notices} notices=${data?.notices}/>
     <div class="cols">
       <${Traffic} nodes=${nodeList || []}/>
       <section class="panel"><header><h2>Recent changes</h2> <a href=${link("history")}>History</a></header>

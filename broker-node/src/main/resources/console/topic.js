@@ -3,6 +3,7 @@ import { html, useEffect, useState } from "./preact.js";
 import { call, useCall } from "./api.js";
 import { Bar, Findings, link, ErrorBanner, SkeletonRows } from "./components.js";
 import { ChangeConfig, configText, Delete, AddPartitions } from "./settings.js";
+import { ChangeReplicationFactor, ElectLeaders, ReassignPartition, replicationFactor } from "./plans.js";
 import { Records } from "./records.js";
 import { count, duration, rate, plural, size } from "./format.js";
 
@@ -41,20 +42,29 @@ function useRecordCounts(name, partitions) {
   return recordCounts;
 }
 
+// Whether a reassignment is adding a replica on the node, or is queued to do so.
+const isIncoming = ({ replicas = [], addedReplicas = [], targetReplicas = [] }, node) =>
+  addedReplicas.includes(node) || (targetReplicas.includes(node) && !replicas.includes(node));
+
 const Replica = ({ partition, node, unresponsive }) => {
   const status =
     partition.leader === node
       ? ["leader", "leader"]
       : (partition.isr || []).includes(node)
         ? ["in-sync", "in sync"]
-        : (partition.replicas || []).includes(node)
-          ? ["out-of-sync", unresponsive.includes(node) ? "unresponsive" : "catching up"]
-          : ["none", "no replica"];
+        : isIncoming(partition, node)
+          ? ["adding", "being added"]
+          : (partition.replicas || []).includes(node)
+            ? ["out-of-sync", unresponsive.includes(node) ? "unresponsive" : "catching up"]
+            : ["none", "no replica"];
   return html`<td class="c"><i data-replica=${status[0]}>${status[1]}</i></td>`;
 };
 
-function Partitions({ name, partitions, usage, onGrow }) {
-  const nodes = [...new Set(partitions.flatMap(each => each.replicas || []))].sort((a, b) => a - b),
+function Partitions({ name, partitions, usage, onOpen }) {
+  const nodes = [
+      ...new Set(partitions.flatMap(each => [...(each.replicas || []), ...(each.targetReplicas || [])])),
+    ].sort((a, b) => a - b),
+    reassigning = partitions.filter(each => each.targetReplicas).length,
     recordCounts = useRecordCounts(name, partitions.length);
   const leaders = new Map((usage.replicas || []).map(each => [`${each.partition || 0}/${each.nodeId}`, each]));
   const leaderUsage = each => leaders.get(`${each.partition || 0}/${each.leader}`) || {};
@@ -65,7 +75,8 @@ function Partitions({ name, partitions, usage, onGrow }) {
     isMap = nodes.length <= NODES_SHOWN,
     unresponsive = usage.unresponsiveNodes || [];
   return html`<section class="panel"><header><h2>Partitions</h2>
-      <small class="row"><span><i data-replica="leader" aria-hidden="true"></i> leader</span> <span><i data-replica="in-sync" aria-hidden="true"></i> in sync</span> <span><i data-replica="out-of-sync" aria-hidden="true"></i> out of sync</span></small></header>
+      <small class="row"><span><i data-replica="leader" aria-hidden="true"></i> leader</span> <span><i data-replica="in-sync" aria-hidden="true"></i> in sync</span> <span><i data-replica="out-of-sync" aria-hidden="true"></i> out of sync</span>
+        ${reassigning > 0 && html`<span><i data-replica="adding" aria-hidden="true"></i> being added</span>`}</small></header>
     <table><thead><tr><th class="n">ID</th>${isMap ? nodes.map((node, i) => html`<th class="c">${i ? node : `Node ${node}`}</th>`) : html`<th>Leader</th><th>ISR</th>`}<th class="fill wide-only">Share</th><th class="n">Size</th><th class="n wide-only">Bytes in</th><th class="n wide-only">Records</th></tr></thead>
     <tbody>${partitions.map(
       (
@@ -77,7 +88,11 @@ function Partitions({ name, partitions, usage, onGrow }) {
       <td class="n wide-only">${rate(leaderUsage(each).bytesPerSecond)}</td><td class="n wide-only" title="An upper bound, because compaction may have removed records">${recordCounts[i] === undefined ? "" : count(String(recordCounts[i]))}</td></tr>`,
     )}</tbody></table>
     ${medianSize > 1e6 && maxSize > 2 * medianSize ? html`<p class="note">Partition ${largest} is ${(maxSize / medianSize).toFixed(1)} times the median size, which suggests skewed keys.</p>` : ""}
-    <p class="note row"><button class="push" onClick=${onGrow}>Add partitions…</button></p>
+    ${reassigning > 0 && html`<p class="note"><a class="inline" href=${link("reassignments")}>${plural(reassigning, "partition is", "partitions are")} being reassigned</a></p>`}
+    <p class="note row"><button onClick=${() => onOpen("grow")}>Add partitions…</button>
+      <button onClick=${() => onOpen("factor")}>Replication factor…</button>
+      <button onClick=${() => onOpen("reassign")}>Reassign…</button>
+      <button onClick=${() => onOpen("elect")}>Elect preferred leaders…</button></p>
   </section>`;
 }
 
@@ -113,6 +128,12 @@ function Settings({ configs, onOpen }) {
   </section>`;
 }
 
+// Partitions differ in their replication factor while it is being changed, or after a manual reassignment.
+function replicasText(partitions) {
+  const factors = [...new Set(partitions.map(replicationFactor))].sort((a, b) => a - b);
+  return (factors.length > 1 ? `${factors[0]} to ` : "") + plural(factors.at(-1), "replica");
+}
+
 export function Topic({ values, health }) {
   const { name, tab } = values,
     [dialog, open] = useState(),
@@ -136,7 +157,7 @@ export function Topic({ values, health }) {
     },
     isMissing = error?.reason === "UNKNOWN_TOPIC_OR_PARTITION";
   return html`
-    <div class="page-header"><div><h1>${name}</h1><p>${topic ? `${plural(partitions.length, "partition")}, ${plural((partitions[0]?.replicas || []).length, "replica")} each${usage.replicas ? `, ${size(sum("sizeBytes"))} before replication, ${sum("bytesPerSecond") ? rate(sum("bytesPerSecond")) : "no recent writes"}` : ""}` : " "}</p></div>
+    <div class="page-header"><div><h1>${name}</h1><p>${topic ? `${plural(partitions.length, "partition")}, ${replicasText(partitions)} each${usage.replicas ? `, ${size(sum("sizeBytes"))} before replication, ${sum("bytesPerSecond") ? rate(sum("bytesPerSecond")) : "no recent writes"}` : ""}` : " "}</p></div>
       <nav class="tabs row" aria-label=${name}><a class="btn" href=${link("topic", { name })} aria-current=${isRecords ? undefined : "page"}>Partitions</a><a class="btn" href=${link("topic", { name, tab: "records" })} aria-current=${isRecords ? "page" : undefined}>Records</a></nav></div>
     ${isMissing ? html`<section class="panel"><p class="empty">${data ? "This topic has been deleted." : html`Topic <b>${name}</b> does not exist.`} <a href=${link("history", { q: name })}>Search the history</a></p></section>` : html`<${ErrorBanner} error=${error} atMs=${atMs}/>`}
     ${id && id !== first.id ? html`<section class="panel"><p class="note">This topic was deleted and recreated while the page was open.</p></section>` : ""}
@@ -147,10 +168,13 @@ export function Topic({ values, health }) {
           ? html`<${Records} name=${name} partitions=${partitions.length} values=${values}/>`
           : html`
       <${Findings} findings=${(health.data?.findings || []).filter(each => each.topic === name)}/>
-      <div class="cols">${topic ? html`<${Partitions} name=${name} partitions=${partitions} usage=${usage} onGrow=${() => open("grow")}/>` : html`<section class="panel"><table><tbody><${SkeletonRows} columns="6"/></tbody></table></section>`}
+      <div class="cols">${topic ? html`<${Partitions} name=${name} partitions=${partitions} usage=${usage} onOpen=${open}/>` : html`<section class="panel"><table><tbody><${SkeletonRows} columns="6"/></tbody></table></section>`}
         <div class="stack"><${ConsumerGroups} name=${name}/>${topic && html`<${Settings} configs=${topic.configs || []} onOpen=${open}/>`}</div></div>`
     }
     ${dialog === "change" && html`<${ChangeConfig} name=${name} configs=${topic.configs} onClose=${close}/>`}
     ${dialog === "grow" && html`<${AddPartitions} name=${name} current=${partitions.length} onClose=${close}/>`}
+    ${dialog === "factor" && html`<${ChangeReplicationFactor} name=${name} current=${replicationFactor(partitions[0])} onClose=${close}/>`}
+    ${dialog === "reassign" && html`<${ReassignPartition} name=${name} partitions=${partitions} onClose=${close}/>`}
+    ${dialog === "elect" && html`<${ElectLeaders} name=${name} partitions=${partitions} onClose=${close}/>`}
     ${dialog === "delete" && html`<${Delete} name=${name} sizeBytes=${sum("sizeBytes")} written=${sum("bytesPerSecond")} onClose=${close}/>`}`;
 }

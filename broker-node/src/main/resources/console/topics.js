@@ -29,7 +29,7 @@ export const Health = ({ topic }) =>
     ? html`<${Status} kind="broken">${topic.offlinePartitions} of ${topic.partitions} offline</>`
     : topic.underReplicatedPartitions
       ? html`<${Status} kind="degraded">${topic.underReplicatedPartitions} of ${topic.partitions} under-replicated</>`
-      : html`<span class="muted">healthy</span>`;
+      : html`<span class="muted">${topic.reassigningPartitions ? `reassigning ${topic.reassigningPartitions} of ${topic.partitions}` : "healthy"}</span>`;
 
 export function Topics({ values }) {
   const [isCreating, setCreating] = useState(false);

@@ -56,6 +56,7 @@ class ConsoleIT {
                     "groups",
                     "group?name=billing",
                     "nodes",
+                    "reassignments",
                     "history");
 
     private static final List<String> STATES = List.of("accepted", "refused", "paid");

@@ -1,0 +1,199 @@
+// The reassignments page: progress, disk usage, the throttle, and nodes that are joining or leaving.
+import { html, useState } from "./preact.js";
+import { call, useCall } from "./api.js";
+import { Bar, Dialog, ErrorBanner, Findings, link, Pagination, setParams, Time, KEEP_OPEN } from "./components.js";
+import { disk, NodeState } from "./overview.js";
+import { Balance, Decommission, ElectLeaders, replicaChange } from "./plans.js";
+import { count, duration, plural, shellQuote, size } from "./format.js";
+
+const PAGE_SIZE = 50,
+  POLL_MS = 2000,
+  THROTTLE_KEY = "replica.catchup.bytes.per.second",
+  UNLIMITED = "9223372036854775807";
+
+const partitionName = each => `${each.topic}-${each.partition || 0}`;
+const share = ({ copiedBytes = 0, totalBytes = 0 }) => Number(copiedBytes) / Math.max(1, Number(totalBytes));
+const copied = each => `${size(each.copiedBytes)} of ${size(each.totalBytes)}`;
+
+function title({ totalPartitions, remainingMs }) {
+  if (!totalPartitions) return "No partition is being reassigned";
+  const time = Number(remainingMs) >= 1000 ? `, about ${duration(remainingMs)} left` : "";
+  return `${plural(totalPartitions, "partition is", "partitions are")} being reassigned${time}`;
+}
+
+// Returns the bytes that a node has yet to receive, and those that it will delete.
+function pendingBytes(nodeId, reassignments) {
+  let incoming = 0,
+    outgoing = 0;
+  for (const { originalReplicas, targetReplicas, totalBytes = 0, copiedBytes = 0 } of reassignments) {
+    const added = targetReplicas.filter(node => !originalReplicas.includes(node));
+    if (added.includes(nodeId)) incoming += (totalBytes - copiedBytes) / added.length;
+    if (originalReplicas.includes(nodeId) && !targetReplicas.includes(nodeId))
+      outgoing += totalBytes / (added.length || 1);
+  }
+  return { incoming, outgoing };
+}
+
+function DiskRow({ node, reassignments }) {
+  const [total, free] = disk(node),
+    used = total - free,
+    { incoming, outgoing } = pendingBytes(node.nodeId, reassignments),
+    kept = Math.max(0, used - outgoing);
+  const text = bytes => (total ? size(bytes) : "–"),
+    bar = (kind, from, bytes) =>
+      html`<rect class=${kind} x=${(100 * from) / total + "%"} width=${(100 * bytes) / total + "%"} height="100%"/>`;
+  return html`<tr><th scope="row">${node.nodeId}</th><td><${NodeState} node=${node}/></td><td class="n wide-only">${count(node.replicas)}</td>
+    <td class="fill wide-only">${total > 0 && html`<svg class="bar" aria-hidden="true">${bar("", 0, kept)}${bar("off", kept, used - kept)}${bar("next", used, incoming)}</svg>`}</td>
+    <td class="n wide-only">${text(used)}</td><td class="n">${text(kept + incoming)}</td><td class="n wide-only">${text(used + incoming)}</td></tr>`;
+}
+
+const Disks = ({ nodes, reassignments, isPartial }) => html`
+  <section class="panel"><header><h2>Disks</h2>
+      <small class="row wide-only"><span><i class="legend a"></i>stays</span> <span><i class="legend b"></i>leaves</span> <span><i class="legend"></i>arrives</span></small></header>
+    <table><thead><tr><th>Node</th><th>State</th><th class="n wide-only">Replicas</th><th class="fill wide-only">Used</th>
+      <th class="n wide-only">Now</th><th class="n">After</th><th class="n wide-only">Peak</th></tr></thead>
+      <tbody>${nodes.map(node => html`<${DiskRow} key=${node.nodeId} node=${node} reassignments=${reassignments}/>`)}</tbody></table>
+    ${isPartial && html`<p class="note">The forecast covers only the first ${plural(reassignments.length, "reassignment")}.</p>`}
+  </section>`;
+
+function ChangeThrottle({ current, onClose }) {
+  const [text, setText] = useState(current === UNLIMITED ? "unlimited" : String(current / 1e6));
+  const bytes = /^\d{1,9}(\.\d+)?$/.test(text) ? String(Math.round(text * 1e6)) : undefined,
+    value = text === "unlimited" ? UNLIMITED : bytes,
+    scope = { cluster: true };
+  const run = () =>
+    call(
+      "AdminService/AlterConfigs",
+      text ? { scope, set: { [THROTTLE_KEY]: value } } : { scope, remove: [THROTTLE_KEY] },
+    );
+  return html`<${Dialog} title="Change the throttle" action=${text ? "Apply" : "Reset to default"} isReady=${!text || (!!value && value !== current)}
+      command=${"weir cluster config " + (text ? `--config ${THROTTLE_KEY}=${bytes ?? shellQuote(text)}` : `--remove-config ${THROTTLE_KEY}`)}
+      run=${run} onClose=${onClose}>
+    <label>MB/s per node <small>or “unlimited”; clear the field for the default</small>
+      <input value=${text} autocomplete="off" onInput=${e => setText(e.target.value.trim())}/></label>
+    <p>The change applies immediately to all replicas that are catching up, except on nodes that have their own limit. A
+      replica never catches up if the throttle is below its write rate.</p>
+  </>`;
+}
+
+const Throttle = ({ data, atMs, onChange }) => html`
+  <section class="panel"><header><h2>Throttle</h2>
+      <b>${data.throttleBytesPerSecond === UNLIMITED ? "unlimited" : `${size(data.throttleBytesPerSecond)}/s per node`}</b></header>
+    <div class="pad stack">
+      <p class="muted">Limits how fast each node sends and receives existing records. In-sync replicas are never throttled.</p>
+      ${Number(data.progress?.remainingMs) > 0 && html`<p>Expected to finish at <${Time} ms=${atMs + Number(data.progress.remainingMs)}/>.</p>`}
+      <div><button onClick=${onChange}>Change throttle…</button></div></div>
+  </section>`;
+
+// Cancels the reassignment `only`, or all of them.
+function CancelReassignments({ only, progress, onClose }) {
+  const [result, setResult] = useState();
+  const run = async () => {
+    const request = only ? { partitions: [{ topic: { name: only.topic }, partition: only.partition }] } : { all: true },
+      response = await call("ReassignmentService/CancelReassignments", request);
+    if (!response.warnings) return;
+    setResult(response);
+    return KEEP_OPEN;
+  };
+  return html`<${Dialog} title=${only ? `Cancel the reassignment of ${partitionName(only)}?` : "Cancel all reassignments?"}
+      action=${result ? "" : only ? "Cancel reassignment" : "Cancel all"} close=${result ? "Close" : "Keep running"} isDestructive
+      command=${"weir cluster reassignments " + (only ? `--cancel ${shellQuote(only.topic)} --partition ${only.partition || 0}` : "--cancel-all")}
+      run=${run} onClose=${onClose}>
+    ${
+      result
+        ? html`<p role="status">Cancelled ${plural(result.cancelledPartitions, "reassignment")}.</p>
+          ${result.warnings.map(warning => html`<p data-status="degraded">${warning}</p>`)}`
+        : html`<p>The original replicas stay, and the ${size((only || progress).copiedBytes)} copied so far are deleted.
+            Finished reassignments are not undone.</p>`
+    }
+  </>`;
+}
+
+const CancelDecommission = ({ nodeId, onClose }) => html`
+  <${Dialog} title=${`Cancel the decommission of node ${nodeId}?`} action="Cancel decommission" close="Keep running" focusCancel
+      command=${`weir cluster decommission ${nodeId} --cancel`}
+      run=${() => call("ReassignmentService/CancelDecommission", { nodeId })} onClose=${onClose}>
+    <p>The node becomes a normal node again. Replicas that have already been reassigned stay on their new nodes.</p>
+  </>`;
+
+// Only reads the stage. Advancing it needs a confirmation, or an open page could restart a cancelled decommission.
+function DecommissioningNode({ nodeId, replicas, open }) {
+  const { data, error } = useCall("ReassignmentService/DecommissionNode", { nodeId, validateOnly: true });
+  const needsCall = !replicas || data?.plan?.totalPartitions > 0,
+    waiting =
+      error?.message ??
+      ((replicas || data?.blocked) && data?.waitingFor ? `It is waiting for ${data.waitingFor}.` : "");
+  return html`<li data-status=${error || data?.blocked ? "degraded" : "idle"}>
+    <div><h2>Node ${nodeId} is being decommissioned</h2>
+      <p>${replicas ? `It still has ${plural(replicas, "replica")}.` : "It has no replicas left, but do not switch it off before you finish the decommission."} ${waiting}</p></div>
+    <span class="push row">
+      ${needsCall && html`<button class="primary" onClick=${() => open(Decommission, { nodeId })}>${replicas ? "Continue…" : "Finish…"}</button>`}
+      <button onClick=${() => open(CancelDecommission, { nodeId })}>Cancel decommission…</button></span></li>`;
+}
+
+function Membership({ node: { nodeId, membership, replicas }, open }) {
+  if (membership === "MEMBERSHIP_DECOMMISSIONING")
+    return html`<${DecommissioningNode} nodeId=${nodeId} replicas=${replicas} open=${open}/>`;
+  return membership === "MEMBERSHIP_JOINING"
+    ? html`<li data-status="idle"><div><h2>Node ${nodeId} is joining</h2><p>It has not been assigned its share of the replicas yet.</p></div></li>`
+    : html`<li data-status="healthy"><div><h2>Node ${nodeId} can be switched off</h2><p>It is decommissioned, and is removed as soon as it stops.</p></div></li>`;
+}
+
+const Progress = ({ each }) =>
+  each.state === "REASSIGNMENT_STATE_COPYING"
+    ? html`<td class="assignment" title=${each.waitingFor && `Waiting for ${each.waitingFor}`}><${Bar} share=${share(each)}/></td>`
+    : each.state === "REASSIGNMENT_STATE_BLOCKED"
+      ? html`<td class="assignment"><span data-status="degraded">blocked</span>, waiting for ${each.waitingFor}</td>`
+      : html`<td class="assignment muted">queued, waiting for ${each.waitingFor}</td>`;
+
+function Partitions({ reassignments, total, skip, onCancel }) {
+  const shown = reassignments.slice(skip, skip + PAGE_SIZE);
+  return html`<section class="panel"><header><h2>Running and queued</h2>
+      <small>${total > reassignments.length ? `the first ${count(reassignments.length)} of ${count(total)}` : ""}</small></header>
+    <table><thead><tr><th>Partition</th><th class="wide-only">Replicas</th><th>Progress</th><th class="n wide-only">Copied</th><td></td></tr></thead>
+      <tbody>${shown.map(
+        each => html`<tr key=${partitionName(each)}>
+          <th scope="row"><a class="clip" href=${link("topic", { name: each.topic })}>${partitionName(each)}</a></th>
+          <td class="wide-only">${replicaChange(each.originalReplicas, each.targetReplicas)}</td><${Progress} each=${each}/>
+          <td class="n wide-only">${each.totalBytes ? copied(each) : "–"}</td>
+          <td class="n"><button class="link" aria-label="Cancel the reassignment of ${partitionName(each)}" onClick=${() => onCancel(each)}>Cancel…</button></td></tr>`,
+      )}</tbody></table>
+    <${Pagination} skip=${skip} max=${PAGE_SIZE} shown=${shown.length} matches=${reassignments.length} onSkip=${next => setParams({ skip: next || "" })}/>
+  </section>`;
+}
+
+export function Reassignments({ values, health }) {
+  const { data, error, atMs, refresh } = useCall("ReassignmentService/ListReassignments", {}, POLL_MS),
+    nodes = useCall("ClusterStatusService/DescribeNodes").data?.nodes || [],
+    [dialog, setDialog] = useState();
+  const { reassignments = [], progress = {} } = data || {},
+    total = progress.totalPartitions || 0,
+    skip = values.skip > 0 && values.skip < reassignments.length ? Math.floor(values.skip) : 0;
+  const open = (component, props) => setDialog({ component, props }),
+    close = () => {
+      setDialog();
+      refresh();
+    };
+  return html`
+    <div class="page-header"><div><h1>${data ? title(progress) : "Reassignments"}</h1>
+        <p>${total ? `${copied(progress)} copied for the unfinished partitions.` : html`To add partitions, change a replication factor or reassign one partition, open the <a class="inline" href=${link("topics")}>topic</a>.`}</p></div>
+      ${total > 0 && html`<button onClick=${() => open(CancelReassignments, { progress })}>Cancel all…</button>`}</div>
+    ${total > 0 && html`<${Bar} share=${share(progress)}/>`}
+    <div class="row"><button onClick=${() => open(Balance)}>Balance…</button>
+      <button onClick=${() => open(Decommission)}>Decommission a node…</button>
+      <button onClick=${() => open(ElectLeaders)}>Elect preferred leaders…</button></div>
+    <${ErrorBanner} error=${error} atMs=${atMs}/>
+    <${Findings} findings=${health.data?.findings?.filter(each => each.code === "REASSIGNMENTS_BLOCKED")}/>
+    ${
+      data?.nodes &&
+      html`<section class="panel" aria-label="Joining and leaving nodes"><ol class="findings">
+        ${data.nodes.map(node => html`<${Membership} key=${node.nodeId} node=${node} open=${open}/>`)}</ol></section>`
+    }
+    ${
+      data &&
+      html`<div class="cols"><${Disks} nodes=${nodes} reassignments=${reassignments} isPartial=${total > reassignments.length}/>
+        <${Throttle} data=${data} atMs=${atMs} onChange=${() => open(ChangeThrottle, { current: data.throttleBytesPerSecond })}/></div>`
+    }
+    ${total > 0 && html`<${Partitions} reassignments=${reassignments} total=${total} skip=${skip} onCancel=${only => open(CancelReassignments, { only })}/>`}
+    ${dialog && html`<${dialog.component} nodes=${nodes} ...${dialog.props} onClose=${close}/>`}`;
+}
