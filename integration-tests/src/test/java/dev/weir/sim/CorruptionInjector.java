@@ -24,7 +24,7 @@ import java.util.function.Consumer;
 /// It uses an independent random stream, so other seeds are unaffected.
 final class CorruptionInjector {
 
-    /// Corruption is injected in at most one seed in this many.
+    /// Corruption is injected in at most two seeds in this many.
     private static final int ONE_IN_SEEDS = 8;
 
     private static final int MAX_FLIPS = 3;
@@ -46,7 +46,9 @@ final class CorruptionInjector {
         this.simulation = simulation;
         this.engine = simulation.engine();
         this.random = engine.independentRandom(7);
-        this.isEnabled = random.nextInt(ONE_IN_SEEDS) == 0 && simulation.plan().minInsync() > 1;
+        // Reassignments delete many corrupt logs before they are read, so more seeds are needed.
+        int share = simulation.plan().hasReassignments() ? 2 : 1;
+        this.isEnabled = random.nextInt(ONE_IN_SEEDS) < share && simulation.plan().minInsync() > 1;
     }
 
     /// Returns whether corruption is injected in this seed.
@@ -78,6 +80,10 @@ final class CorruptionInjector {
         if (isActiveSegment) {
             var last = locations.getLast().file();
             locations.removeIf(location -> !location.file().equals(last));
+            // Log recovery is most likely to read the last batch.
+            if (simulation.plan().hasReassignments() && random.nextBoolean()) {
+                locations.subList(0, locations.size() - 1).clear();
+            }
             simulation.counters().corruptedActiveSegments++;
         }
         for (int i = random.nextInt(MAX_FLIPS); i >= 0; i--) {

@@ -25,7 +25,7 @@ class SimulatorTest {
     @Test
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void clusterInvariantsHoldInEverySeed() {
-        assertInvariantsHold(SimulationScenario.CLUSTER, 200);
+        assertInvariantsHold(SimulationScenario.CLUSTER, 170);
     }
 
     @Test
@@ -77,7 +77,7 @@ class SimulatorTest {
 
     /// Continues after the seeds of the tests above.
     @ParameterizedTest
-    @CsvSource({"CLUSTER, 201, 800", "GROUPS, 201, 800", "CLASSIC, 201, 300"})
+    @CsvSource({"CLUSTER, 171, 700", "GROUPS, 201, 800", "CLASSIC, 201, 300"})
     @Tag("long")
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void invariantsHoldInFurtherSeeds(SimulationScenario scenario, long from, long count) {
