@@ -43,14 +43,14 @@ public record RestorePlan(List<Topic> topics, Map<String, Map<String, String>> g
         }
 
         /// Returns the overrides that the topic has while its records are written. Nothing is
-        /// deleted or compacted, no batch is too large or gets a new timestamp, and DeleteRecords
-        /// is allowed.
+        /// deleted or compacted, no batch is too large, and DeleteRecords is allowed. Timestamps
+        /// need no override, because the leader neither checks nor replaces those of a batch that
+        /// keeps its offsets.
         Map<String, String> temporaryConfigs() {
             var temporary = new TreeMap<>(configs);
             temporary.put(ConfigKeys.CLEANUP_POLICY.name(), ConfigKeys.DELETE);
             temporary.put(ConfigKeys.RETENTION_MS.name(), "-1");
             temporary.put(ConfigKeys.RETENTION_BYTES.name(), "-1");
-            temporary.put(ConfigKeys.TIMESTAMP_TYPE.name(), "CreateTime");
             temporary.put(
                     ConfigKeys.MAX_MESSAGE_BYTES.name(),
                     String.valueOf(
