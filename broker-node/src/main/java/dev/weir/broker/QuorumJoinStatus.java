@@ -15,7 +15,6 @@ import dev.weir.metadata.quorum.QuorumStatus;
 
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.stream.Collectors;
 
 /// Builds the log messages that tell an operator why a starting voter cannot register yet: the
@@ -84,7 +83,7 @@ final class QuorumJoinStatus {
                         Severity.DEGRADED,
                         "it connects to voter %d at the loopback address %s, but that node runs on %s"
                                 .formatted(voterId, address, internal.host()),
-                        "Voter %d cannot rejoin the quorum after a restart. List all voters with their current addresses in quorum.voters on every node, then restart this node before node %d."
+                        "Voter %d cannot rejoin the quorum after a restart. Put its real address in quorum.listen.address and in its own entry of quorum.voters on node %d, and restart that node."
                                 .formatted(voterId, voterId)));
     }
 
@@ -126,20 +125,7 @@ final class QuorumJoinStatus {
     }
 
     private HostPort address(QuorumStatus.VoterStatus voter) {
-        return address(voter, config.quorumVoters(), quorum.identity().directoryId());
-    }
-
-    /// Returns the address that Ratis connects to. `quorum.voters` overrides the log, but only on a
-    /// node that it lists.
-    static HostPort address(
-            QuorumStatus.VoterStatus voter, List<VoterConfig> listed, UUID localDirectoryId) {
-        boolean isListed =
-                listed.stream().anyMatch(each -> localDirectoryId.equals(each.directoryId()));
-        return listed.stream()
-                .filter(each -> isListed && voter.directoryId().equals(each.directoryId()))
-                .map(VoterConfig::address)
-                .findFirst()
-                .orElseGet(() -> HostPort.parse(voter.address()));
+        return HostPort.parse(quorum.addressInUse(voter));
     }
 
     /// Names the voters that `quorum.voters` omits or lists with another directory, because an
@@ -182,7 +168,7 @@ final class QuorumJoinStatus {
                 .findFirst()
                 .map(
                         voter ->
-                                "; the other voters expect this node at %s, but its address is %s: if it moved, see 'Replace a machine' in docs/guides/operations.md"
+                                "; the other voters expect this node at %s, but its address is %s: if it moved, put that address in its own entry of quorum.voters; see 'Change the address of an existing node' in docs/guides/operations.md"
                                         .formatted(voter.address(), address))
                 .orElse("");
     }

@@ -64,18 +64,6 @@ class QuorumJoinStatusTest {
     }
 
     @Test
-    void configuredAddressOverridesTheLogOnlyOnAListedNode() {
-        var first = VOTERS.getFirst();
-        var own = VOTERS.getLast();
-        var moved = new VoterConfig(1, HostPort.parse("10.0.0.11:9401"), first.directoryId());
-
-        assertThat(QuorumJoinStatus.address(first, List.of(moved), own.directoryId()))
-                .hasToString("10.0.0.1:9401");
-        assertThat(QuorumJoinStatus.address(first, List.of(moved, listed(own)), own.directoryId()))
-                .hasToString("10.0.0.11:9401");
-    }
-
-    @Test
     void namesVotersThatTheConfigurationOmitsOrListsWithAnotherDirectory() {
         var first = listed(VOTERS.getFirst());
         var third = listed(VOTERS.getLast());

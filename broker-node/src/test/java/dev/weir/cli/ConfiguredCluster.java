@@ -163,15 +163,34 @@ final class ConfiguredCluster implements AutoCloseable {
                 .toList();
     }
 
+    /// Waits until a node asks to halt, and shuts it down.
+    ///
+    /// @return the reason
+    String awaitHalt(int id) {
+        var reason =
+                CliRunResult.await(
+                        () -> new CliRunResult(0, String.join("\n", halts), ""),
+                        out -> out.startsWith(id + ": "));
+        stop(id);
+        halts.clear();
+        return reason;
+    }
+
+    /// Removes a line from a node's configuration file.
+    void unset(int id, String key) {
+        Objects.requireNonNull(settings.get(id)).remove(key);
+        set(id, "node.id", String.valueOf(id));
+    }
+
     void awaitHealthy() {
         CliRunResult.await(() -> run("cluster health"), out -> out.startsWith("healthy"));
     }
 
-    private Path dataDir(int id) {
+    Path dataDir(int id) {
         return directory.resolve("data-" + id);
     }
 
-    private Path file(int id) {
+    Path file(int id) {
         return directory.resolve("node-" + id + ".properties");
     }
 

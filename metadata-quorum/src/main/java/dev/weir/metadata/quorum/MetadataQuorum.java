@@ -388,6 +388,12 @@ public final class MetadataQuorum implements AutoCloseable {
         return gate.duplicates().mayBeDuplicate();
     }
 
+    /// Returns the address at which this node calls a voter, as `host:port`. It differs from the
+    /// recorded one while `quorum.voters` overrides it.
+    public String addressInUse(QuorumStatus.VoterStatus voter) {
+        return gate.addresses().inUse(voter.nodeId() + "-" + voter.directoryId(), voter.address());
+    }
+
     /// Returns this node's current view of the quorum.
     public QuorumStatus status() {
         return log.status(directory.identity(), image().offset(), controller.isActive());

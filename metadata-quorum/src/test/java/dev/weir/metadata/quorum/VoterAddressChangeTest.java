@@ -46,8 +46,10 @@ class VoterAddressChangeTest {
         // Node 1 restarts with the old address in its configuration, and needs the vote of node 3.
         cluster.stop(1);
         cluster.stop(2);
-        cluster.start(1);
+        var restarted = cluster.start(1).quorum();
         commitOnAll("2");
+        assertThat(restarted.addressInUse(restarted.status().voters().getLast()))
+                .isEqualTo(cluster.voter(3).endpoint().toString());
     }
 
     @Test

@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.client.ProducerConfig;
+import dev.weir.client.ProducerRecord;
+import dev.weir.client.ReaderConfig;
+import dev.weir.client.StartPosition;
+import dev.weir.client.TopicPartition;
+import dev.weir.client.WeirClient;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+
+/// Tests the procedures of docs/guides/disaster-recovery.md with the documented commands.
+@Tag("long")
+class DisasterRecoveryGuideTest {
+    private ConfiguredCluster cluster;
+
+    @BeforeEach
+    void createCluster(@TempDir Path directory) {
+        cluster = new ConfiguredCluster(directory);
+    }
+
+    @AfterEach
+    void closeAndAssertNoHalt() {
+        cluster.close();
+    }
+
+    @Test
+    void survivorServesAllRecordsAndNodesWithTheOldIdsRestoreWrites() throws IOException {
+        cluster.startVoters(3);
+        cluster.run("topic create orders --partitions 1").succeeded();
+        produce("orders", "a", "b");
+        consumeInGroupUpTo(1);
+        cluster.awaitHealthy();
+        assertThat(recoverQuorum("").err()).contains("stop node 1");
+        cluster.stop(2);
+        cluster.loseDisk(3);
+        cluster.stop(1);
+
+        assertThat(recoverQuorum("").succeeded())
+                .contains(
+                        "node 2 at",
+                        "node 3 at",
+                        "0 in sync only on voters",
+                        "Nothing was changed");
+        assertThat(recoverQuorum(" --execute").succeeded())
+                .contains("Node 1 is now the only voter");
+        assertThat(recoverQuorum(" --execute").succeeded()).contains("already the only voter");
+        cluster.start(1);
+
+        assertRecords("a", "b");
+        cluster.run("cluster config --config min.insync.replicas=1").succeeded();
+        produce("orders", "c");
+        consumeInGroupUpTo(2);
+
+        // Node 2 keeps its records, and node 3 is a new machine.
+        Files.move(
+                cluster.dataDir(2).resolve("metadata"), cluster.file(2).resolveSibling("before"));
+        cluster.unset(2, "quorum.voters");
+        cluster.set(2, "cluster.bootstrap", cluster.get(1, "internal.listen.address"));
+        cluster.format(2).succeeded();
+        cluster.start(2);
+        cluster.addBrokers(1, 3);
+        cluster.run("cluster voters 1,2,3").succeeded();
+        cluster.run("cluster config --config min.insync.replicas=2").succeeded();
+        cluster.awaitHealthy();
+
+        cluster.stop(1);
+        produce("orders", "d");
+        assertRecords("a", "b", "c", "d");
+        consumeInGroupUpTo(3);
+    }
+
+    @Test
+    void outdatedSurvivorKeepsUnknownPartitionsAndNodesWithNewIdsRestoreWrites()
+            throws IOException {
+        cluster.startVoters(3);
+        cluster.run("topic create orders --partitions 1").succeeded();
+        produce("orders", "kept");
+        cluster.addBrokers(1, 4);
+        cluster.awaitHealthy();
+        cluster.stop(1);
+        cluster.run("topic create unknown --partitions 1 --replication-factor 4").succeeded();
+        produce("unknown", "orphaned");
+        cluster.loseDisk(2);
+        cluster.loseDisk(3);
+
+        assertThat(recoverQuorum(" --execute --output json").succeeded())
+                .contains("\"partitionsAtRisk\":[\"orders-0\"]", "\"unreachableVoters\":[2,3]");
+        cluster.start(1);
+
+        assertThat(cluster.awaitHalt(4)).contains("the metadata quorum was recovered");
+        cluster.start(4);
+        CliRunResult.await(
+                () -> cluster.run("cluster health"), out -> out.contains("ORPHANED_PARTITIONS"));
+        cluster.run("broker delete-orphans 4 --yes").succeeded();
+        cluster.run("cluster elect-leaders --topic orders --partition 0 --unclean").succeeded();
+        cluster.addBrokers(1, 5);
+        cluster.run("cluster decommission 2").succeeded();
+        cluster.run("cluster decommission 3").succeeded();
+        cluster.run("cluster voters 1,4,5").succeeded();
+        cluster.awaitHealthy();
+        produce("orders", "new");
+        assertRecords("kept", "new");
+    }
+
+    private CliRunResult recoverQuorum(String options) {
+        return CliRunResult.of("recover-quorum --config " + cluster.file(1) + options);
+    }
+
+    private void produce(String topic, String... values) {
+        try (var client = WeirClient.connect(cluster.bootstrap());
+                var producer = client.producer(ProducerConfig.DEFAULT)) {
+            for (var value : values) {
+                producer.send(
+                                ProducerRecord.of(
+                                        topic, null, value.getBytes(StandardCharsets.UTF_8)))
+                        .join();
+            }
+        }
+    }
+
+    private void assertRecords(String... expected) {
+        var values = new ArrayList<String>();
+        try (var client = WeirClient.connect(cluster.bootstrap());
+                var reader = client.reader(ReaderConfig.DEFAULT)) {
+            reader.assign(new TopicPartition("orders", 0), StartPosition.EARLIEST);
+            while (values.size() < expected.length) {
+                var fetched = reader.poll(Duration.ofSeconds(30));
+                assertThat(fetched).as("records after %s", values).isNotEmpty();
+                fetched.forEach(
+                        each ->
+                                values.add(
+                                        StandardCharsets.UTF_8
+                                                .decode(each.record().value())
+                                                .toString()));
+            }
+        }
+        assertThat(values).containsExactly(expected);
+    }
+
+    /// Consumes one more record in a group, which must then have committed `offset`.
+    private void consumeInGroupUpTo(long offset) {
+        cluster.run("consume orders --group billing --max-records 1").succeeded();
+        assertThat(cluster.run("group describe billing --output json").succeeded())
+                .containsPattern("\"committed\\w*\":" + offset + "\\b");
+    }
+}
