@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.api.v1.GetServerInfoRequest;
 import dev.weir.api.v1.MetadataServiceGrpc;
+import dev.weir.broker.controller.ObserverMetadataReplica;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.net.StatusCodes;
 import dev.weir.client.Acks;
@@ -22,9 +23,11 @@ import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.client.net.ClusterIdHeader;
+import dev.weir.metadata.common.Endpoint;
 
 import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 
 import org.junit.jupiter.api.AfterAll;
@@ -41,7 +44,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /// Tests clients of a cluster whose advertised address leads to a different cluster. This happens
 /// when a cluster is reached through port forwarding from a machine that runs its own cluster. Both
@@ -116,6 +122,37 @@ class WrongClusterTest {
 
     private static String text(ConsumerRecord record) {
         return StandardCharsets.UTF_8.decode(record.record().value()).toString();
+    }
+
+    @Test
+    void observerTakesMetadataOnlyFromItsOwnCluster() throws Exception {
+        var addresses =
+                Stream.of(other, intended)
+                        .map(
+                                node ->
+                                        ComponentConfigs.endpoint(
+                                                node.config().internalListenAddress()))
+                        .toList();
+        var leaderKnown = new CountDownLatch(1);
+        var contacted = new ConcurrentLinkedQueue<Endpoint>();
+
+        try (var observer =
+                new ObserverMetadataReplica(
+                        intended.config().clusterId(),
+                        2,
+                        () -> addresses,
+                        address -> {
+                            contacted.add(address);
+                            return NettyChannelBuilder.forAddress(address.host(), address.port())
+                                    .usePlaintext()
+                                    .build();
+                        },
+                        leaderKnown::countDown)) {
+            observer.start((_, _) -> {});
+
+            assertThat(leaderKnown.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+            assertThat(contacted).startsWith(addresses.getFirst()).endsWith(addresses.getLast());
+        }
     }
 
     @Test

@@ -11,6 +11,7 @@ import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.mailbox.PeriodicTask;
 import dev.weir.metadata.MetadataException;
 import dev.weir.metadata.UnsupportedFeatureLevelException;
+import dev.weir.metadata.codec.MetadataProtoConverter;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
@@ -30,6 +31,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -83,6 +85,7 @@ final class MetadataFeedClient implements AutoCloseable {
         void onUnsupportedFeatureLevel(String reason);
     }
 
+    private final UUID clusterId;
     private final int nodeId;
     private final Supplier<List<Endpoint>> bootstrap;
     private final Function<Endpoint, ManagedChannel> channelFactory;
@@ -97,10 +100,12 @@ final class MetadataFeedClient implements AutoCloseable {
     /// @param bootstrap returns the internal addresses to try besides those of the known voters
     /// @param channelFactory opens a new channel, which this class shuts down
     MetadataFeedClient(
+            UUID clusterId,
             int nodeId,
             Supplier<List<Endpoint>> bootstrap,
             Function<Endpoint, ManagedChannel> channelFactory,
             Receiver receiver) {
+        this.clusterId = clusterId;
         this.nodeId = nodeId;
         this.bootstrap = bootstrap;
         this.channelFactory = channelFactory;
@@ -180,6 +185,7 @@ final class MetadataFeedClient implements AutoCloseable {
                 .withInterceptors(next.connection)
                 .feedMetadata(
                         FeedMetadataRequest.newBuilder()
+                                .setClusterId(MetadataProtoConverter.bytes(clusterId))
                                 .setNodeId(nodeId)
                                 .setAfterOffset(receiver.image().offset())
                                 .build(),

@@ -9,6 +9,7 @@ import dev.weir.api.internal.v1.ReadHistoricalImageRequest;
 import dev.weir.api.internal.v1.ReadHistoricalImageResponse;
 import dev.weir.mailbox.IdleAwarePeriodicTask;
 import dev.weir.mailbox.NamedThreadFactory;
+import dev.weir.metadata.codec.MetadataProtoConverter;
 import dev.weir.metadata.history.ImageLookupResult;
 import dev.weir.metadata.quorum.MetadataQuorum;
 
@@ -67,6 +68,20 @@ public final class MetadataFeedGrpcHandler
                             .withDescription(
                                     "node_id must be at least 1, and after_offset must not be"
                                             + " negative")
+                            .asRuntimeException());
+            return;
+        }
+        // An address that the observer has stored may belong to another cluster by now.
+        var clusterId = quorum.identity().clusterId();
+        if (!request.getClusterId().isEmpty()
+                && !request.getClusterId().equals(MetadataProtoConverter.bytes(clusterId))) {
+            responseObserver.onError(
+                    Status.FAILED_PRECONDITION
+                            .withDescription(
+                                    "the node at this address belongs to another cluster, "
+                                            + clusterId
+                                            + "; check cluster.bootstrap and the id that was passed"
+                                            + " to 'weir format'")
                             .asRuntimeException());
             return;
         }

@@ -61,7 +61,8 @@ public final class ObserverMetadataReplica implements MetadataReplica, AutoClose
         this.nodeId = nodeId;
         this.onLeaderChange = onLeaderChange;
         this.feed =
-                new MetadataFeedClient(nodeId, addresses, channelFactory, new PublishingReceiver());
+                new MetadataFeedClient(
+                        clusterId, nodeId, addresses, channelFactory, new PublishingReceiver());
     }
 
     /// Returns whether a voter that knows a leader is sending metadata.

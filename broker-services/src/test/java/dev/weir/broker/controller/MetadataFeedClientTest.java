@@ -136,7 +136,8 @@ class MetadataFeedClientTest {
     }
 
     private MetadataFeedClient client(Function<Endpoint, ManagedChannel> channels) {
-        return new MetadataFeedClient(7, () -> VOTER, channels, new FailOnceReceiver());
+        return new MetadataFeedClient(
+                UUID.randomUUID(), 7, () -> VOTER, channels, new FailOnceReceiver());
     }
 
     private ManagedChannel open(Endpoint address) {
