@@ -88,14 +88,15 @@ public final class QuorumRecovery implements AutoCloseable {
     ///
     /// @param configured the addresses from `quorum.voters` by node id, which are called in
     ///   addition to the recorded ones
-    /// @throws QuorumException.RecoveryRefused if the node has no metadata, the quorum is not lost,
-    ///   or another node is the better choice
+    /// @throws QuorumException.RecoveryRefused if the node has no metadata or was removed, the
+    ///   quorum is not lost, or another node is the better choice
     /// @throws dev.weir.metadata.MetadataException if the log is corrupt or superseded
     public Plan plan(Map<Integer, Endpoint> configured) {
         if (RecoveryStaging.isPending(directory.path())) {
             return new Plan.Interrupted();
         }
         SupersededMarker.requireAbsent(directory.path());
+        requireNotRemoved();
         RaftGroupDirectory.check(directory);
         var log = StoppedVoterLog.read(directory);
         var voters = peers(log.configuration().getPeersList());
@@ -138,6 +139,18 @@ public final class QuorumRecovery implements AutoCloseable {
                         .map(RaftPeerIds::voter)
                         .toList(),
                 runningVoters);
+    }
+
+    /// The log of a removed voter ends at its removal, and may list none of the current voters. Its
+    /// node also runs without the directory's lock.
+    private void requireNotRemoved() {
+        if (new VoterDirectory(directory.path()).isRemoved()) {
+            throw new QuorumException.RecoveryRefused(
+                    "node %d was removed from the quorum, and lacks all metadata since then; run this on a node that was still a voter. If none is left, stop this node, delete %s, and run this again"
+                            .formatted(
+                                    directory.identity().nodeId(),
+                                    directory.path().resolve(VoterDirectory.REMOVED_FILE)));
+        }
     }
 
     private static List<RaftPeer> peers(List<RaftPeerProto> peers) {

@@ -25,7 +25,7 @@ import java.util.UUID;
 ///
 /// @param path the metadata directory, which need not be formatted
 public record VoterDirectory(Path path) {
-    private static final String REMOVED_FILE = "removed-voter";
+    static final String REMOVED_FILE = "removed-voter";
 
     /// The subdirectory that keeps the log of the previous identity.
     private static final String PREVIOUS_LOG = "removed-voter-log";
@@ -46,7 +46,7 @@ public record VoterDirectory(Path path) {
     }
 
     /// Returns whether the directory's current identity was removed from the quorum.
-    private boolean isRemoved() {
+    boolean isRemoved() {
         if (!wasEverRemoved()) {
             return false;
         }

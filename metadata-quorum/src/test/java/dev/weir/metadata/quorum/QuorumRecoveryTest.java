@@ -63,6 +63,16 @@ class QuorumRecoveryTest {
     }
 
     @Test
+    void refusesOnVoterThatWasRemoved() {
+        startAndCommit(1, "1");
+        cluster.stop(1);
+        new VoterDirectory(cluster.directory(1)).markRemoved();
+
+        assertThatThrownBy(() -> recover(1))
+                .hasMessageContaining("node 1 was removed from the quorum");
+    }
+
+    @Test
     void refusesOnOlderOfTwoSurvivorsAndOnSecondSurvivorAfterRecovery() {
         startAndCommit(5, "1");
         cluster.stop(1);
