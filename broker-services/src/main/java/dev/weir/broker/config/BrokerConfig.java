@@ -267,12 +267,23 @@ public final class BrokerConfig {
                         String.valueOf(values.get(BrokerConfigKey.MESSAGE_MAX_BYTES)));
             }
             var config = new BrokerConfig(values, dynamicDefaults, warnings);
-            if (config.isObserver()
+            if (defaultsToInternalHost(config)
                     && !current.containsKey(BrokerConfigKey.QUORUM_LISTEN_ADDRESS.name())) {
                 config = withQuorumOnInternalHost(config);
             }
             validateCombination(config);
             return config;
+        }
+
+        /// Returns whether the node joined through `cluster.bootstrap`. It keeps its quorum address
+        /// when it is later added to `quorum.voters`, unless that entry is on loopback.
+        private static boolean defaultsToInternalHost(BrokerConfig config) {
+            return config.find(BrokerConfigKey.CLUSTER_BOOTSTRAP) != null
+                    && config.quorumVoters().stream()
+                            .noneMatch(
+                                    voter ->
+                                            voter.nodeId() == config.nodeId()
+                                                    && voter.address().isLoopback());
         }
 
         /// Gives an observer a quorum address that the other nodes can reach, so that it can become

@@ -39,6 +39,22 @@ class BrokerConfigTest {
     }
 
     @Test
+    void formerObserverKeepsQuorumAddressWhenItIsListedInQuorumVoters() throws IOException {
+        Files.writeString(
+                file,
+                """
+                node.id=4
+                data.dir=data
+                internal.listen.address=n4:9402
+                cluster.bootstrap=n1:9402
+                quorum.voters=4@n4:9401:0d8c8f0a-5c4e-4a56-8d0e-1f7a4e6f3b21
+                insecure.listeners=true
+                """);
+
+        assertThat(BrokerConfig.load(file).quorumListenAddress()).hasToString("n4:9401");
+    }
+
+    @Test
     void readsRequiredKeysAndAppliesDefaults() throws IOException {
         Files.writeString(file, MINIMAL);
 
