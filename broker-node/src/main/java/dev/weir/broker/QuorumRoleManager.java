@@ -335,7 +335,7 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
                                 .toList(),
                         quorum.flatMap(MetadataQuorum::committedVoters),
                         TopicDefaults.metadataId(image),
-                        config.foundsQuorum()));
+                        config.startsOwnQuorum()));
     }
 
     @Override

@@ -84,7 +84,7 @@ final class FormatCommand implements Callable<Integer> {
         config.warnings().forEach(line -> spec.commandLine().getErr().println("warning: " + line));
         var clusterId = clusterId(config.find(BrokerConfigKey.CLUSTER_ID));
         boolean isMetadataNew = MetadataQuorum.identityOf(config.metadataDir()).isEmpty();
-        if (isMetadataNew && cluster != null && cluster.id != null && config.foundsQuorum()) {
+        if (isMetadataNew && cluster != null && cluster.id != null && config.startsOwnQuorum()) {
             throw new CommandFailedException(
                     "quorum.voters in %s has no directory id, so this node would start a second quorum with the id of an existing cluster: set cluster.bootstrap to join that cluster, or use --new-cluster"
                             .formatted(file));

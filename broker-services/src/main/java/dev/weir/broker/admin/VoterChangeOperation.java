@@ -130,7 +130,7 @@ final class VoterChangeOperation {
                 problems.add(
                         "voter %d does not respond to the quorum leader at %s; check its log and the network, or leave it out"
                                 .formatted(nodeId, target.getLast().endpoint()));
-            } else if (role.get().foundsQuorum() && nodeIds.size() > 1) {
+            } else if (role.get().startsOwnQuorum() && nodeIds.size() > 1) {
                 warnings.add(
                         "quorum.voters of node %d has no directory id, so the node would start a second quorum if it were formatted again; add cluster.bootstrap to its configuration file"
                                 .formatted(nodeId));
@@ -288,17 +288,7 @@ final class VoterChangeOperation {
         var live =
                 current.voters().stream()
                         .filter(voter -> current.liveNodeIds().contains(voter.nodeId()))
-                        .map(
-                                voter ->
-                                        target.stream()
-                                                .filter(
-                                                        each ->
-                                                                each.directoryId()
-                                                                        .equals(
-                                                                                voter
-                                                                                        .directoryId()))
-                                                .findFirst()
-                                                .orElse(voter))
+                        .map(voter -> VoterStepPlanner.withTargetAddress(voter, target))
                         .toList();
         return target.stream()
                 .map(voter -> isJoining(voter) ? prepare(voter, live, validateOnly) : voter)

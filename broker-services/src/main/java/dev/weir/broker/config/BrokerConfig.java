@@ -155,7 +155,7 @@ public final class BrokerConfig {
 
     /// Returns whether this file makes any newly formatted node start a quorum of its own: its
     /// entry in `quorum.voters` has no directory ID, and it names no cluster to join.
-    public boolean foundsQuorum() {
+    public boolean startsOwnQuorum() {
         return find(BrokerConfigKey.CLUSTER_BOOTSTRAP) == null
                 && quorumVoters().stream().anyMatch(voter -> voter.directoryId() == null);
     }

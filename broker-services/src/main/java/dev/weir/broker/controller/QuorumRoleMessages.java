@@ -25,7 +25,7 @@ final class QuorumRoleMessages {
                 DescribeRoleResponse.newBuilder()
                         .setNodeId(role.nodeId())
                         .setQuorumAddress(role.quorumAddress().toString())
-                        .setFoundsQuorum(role.foundsQuorum());
+                        .setStartsOwnQuorum(role.startsOwnQuorum());
         role.directoryId().map(MetadataProtoConverter::bytes).ifPresent(message::setDirectoryId);
         role.metadataId().map(MetadataProtoConverter::bytes).ifPresent(message::setMetadataId);
         role.voterAddresses().forEach(address -> message.addVoterAddresses(address.toString()));
@@ -67,7 +67,7 @@ final class QuorumRoleMessages {
                                         Set.copyOf(committed.getLiveNodeIdsList())))
                         : Optional.empty(),
                 optionalId(message.getMetadataId()),
-                message.getFoundsQuorum());
+                message.getStartsOwnQuorum());
     }
 
     static List<QuorumVoter> decode(List<QuorumPeer> peers) {

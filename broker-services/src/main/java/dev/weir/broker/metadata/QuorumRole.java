@@ -15,7 +15,7 @@ import java.util.UUID;
 /// @param voterAddresses the internal addresses of the voters in its view
 /// @param committed present if it leads the quorum and no voter change is in progress
 /// @param metadataId distinguishes the cluster's metadata from reformatted metadata
-/// @param foundsQuorum whether its configuration file would start a new quorum if the node were
+/// @param startsOwnQuorum whether its configuration file would start a new quorum if the node were
 ///   formatted again
 public record QuorumRole(
         int nodeId,
@@ -24,7 +24,7 @@ public record QuorumRole(
         List<Endpoint> voterAddresses,
         Optional<CommittedVoters> committed,
         Optional<UUID> metadataId,
-        boolean foundsQuorum) {
+        boolean startsOwnQuorum) {
     public QuorumRole {
         voterAddresses = List.copyOf(voterAddresses);
     }

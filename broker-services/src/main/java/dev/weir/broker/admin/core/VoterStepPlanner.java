@@ -7,7 +7,6 @@ import dev.weir.metadata.record.QuorumVoter;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -57,7 +56,7 @@ public final class VoterStepPlanner {
 
     private Plan from(List<QuorumVoter> initial) {
         var steps = new ArrayList<List<QuorumVoter>>();
-        var voters = initial.stream().map(voter -> find(target, voter).orElse(voter)).toList();
+        var voters = initial.stream().map(voter -> withTargetAddress(voter, target)).toList();
         while (!Set.copyOf(voters).equals(Set.copyOf(target))) {
             voters =
                     next(voters).stream()
@@ -115,10 +114,12 @@ public final class VoterStepPlanner {
         return down.contains(voter.directoryId());
     }
 
-    private static Optional<QuorumVoter> find(List<QuorumVoter> voters, QuorumVoter wanted) {
-        return voters.stream()
-                .filter(voter -> voter.directoryId().equals(wanted.directoryId()))
-                .findFirst();
+    /// Returns `voter` with the address that it has in `target`, or unchanged if it is not there.
+    public static QuorumVoter withTargetAddress(QuorumVoter voter, List<QuorumVoter> target) {
+        return target.stream()
+                .filter(other -> other.directoryId().equals(voter.directoryId()))
+                .findFirst()
+                .orElse(voter);
     }
 
     /// Returns the node ids of `voters`, in the same order.

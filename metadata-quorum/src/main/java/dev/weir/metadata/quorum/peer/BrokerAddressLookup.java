@@ -8,7 +8,6 @@ import dev.weir.metadata.v1.ListBrokersResponse;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
-import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCalls;
 import org.slf4j.Logger;
@@ -40,12 +39,7 @@ public final class BrokerAddressLookup {
     }
 
     private static List<String> callAndWait(String quorumAddress, UUID clusterId) {
-        var channel =
-                NettyChannelBuilder.forTarget(quorumAddress)
-                        .proxyDetector(_ -> null)
-                        .usePlaintext()
-                        .disableRetry()
-                        .build();
+        var channel = VoterStatusClient.open(quorumAddress);
         try {
             return ClientCalls.blockingUnaryCall(
                             channel,

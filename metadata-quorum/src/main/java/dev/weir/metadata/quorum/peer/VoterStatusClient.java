@@ -152,7 +152,8 @@ final class VoterStatusClient implements AutoCloseable {
         }
     }
 
-    private static ManagedChannel open(String address) {
+    /// Opens a channel to a quorum address. The caller must shut it down.
+    static ManagedChannel open(String address) {
         return NettyChannelBuilder.forTarget(address)
                 .proxyDetector(_ -> null)
                 .usePlaintext()
