@@ -98,9 +98,7 @@ final class ReassignmentPlanPrinter {
         }
         var min = FindingText.roundedDuration(plan.getMinDurationMs());
         if (!plan.hasMaxDurationMs()) {
-            return ", at least "
-                    + min
-                    + "; producers write faster than the throttle allows to copy";
+            return ", at least " + min + "; queued partitions grow faster than they are copied";
         }
         var max = FindingText.roundedDuration(plan.getMaxDurationMs());
         return min.equals(max) ? ", about " + min : ", " + min + " to " + max;

@@ -300,8 +300,23 @@ public final class DecommissionService {
 
         /// Takes the steps for a node that has no replicas.
         private CompletionStage<DecommissionStatus> finish(ClusterImage image, PlacementPlan plan) {
-            var target = targetVoters(image);
-            boolean isVoter = currentVoters.contains(nodeId);
+            // This node's view of the voters can be outdated, and a dry run returns the committed
+            // ones.
+            return CompletableFuture.completedStage(currentVoters)
+                    .thenCompose(nodes -> voters.alterVoters(nodes, true, caller))
+                    .handle(
+                            (result, failure) ->
+                                    failure == null ? result.previous() : currentVoters)
+                    .thenCompose(committed -> finish(image, plan, committed));
+        }
+
+        private CompletionStage<DecommissionStatus> finish(
+                ClusterImage image, PlacementPlan plan, List<Integer> committedVoters) {
+            boolean isVoter = committedVoters.contains(nodeId);
+            var target =
+                    isVoter
+                            ? VoterSuccession.targetVoters(image.brokers(), committedVoters)
+                            : List.<Integer>of();
             if (isVoter && target.isEmpty()) {
                 return CompletableFuture.completedStage(
                         changingVoters(plan, target, "a live node that can take the vote", true));

@@ -62,7 +62,7 @@ public final class VoterSuccession {
         return target.size() >= voters.size()
                 ? List.of()
                 : List.of(
-                        "the metadata quorum shrinks from %d to %d voters, because no other live node can vote; it then tolerates the failure of %d"
+                        "the metadata quorum shrinks from %d to %d voters, because no other live node can vote; %d of them may then fail"
                                 .formatted(
                                         voters.size(),
                                         target.size(),
