@@ -6,6 +6,7 @@ import dev.weir.broker.explain.core.FindingText;
 import dev.weir.client.Admin;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+import dev.weir.metadata.config.ConfigUnit;
 
 import org.jspecify.annotations.Nullable;
 
@@ -176,7 +177,7 @@ final class ReassignmentsCommand extends ClientCommand {
                             ReassignmentText.progress(list.getProgress())
                                     + (throttle > 0 && throttle < Long.MAX_VALUE
                                             ? "; throttle "
-                                                    + ReassignmentText.bytes(throttle)
+                                                    + ConfigUnit.BYTES_PER_SECOND.format(throttle)
                                                     + "/s per node"
                                             : ""));
         }

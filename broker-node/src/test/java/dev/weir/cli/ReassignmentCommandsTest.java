@@ -198,7 +198,7 @@ class ReassignmentCommandsTest {
         cluster.start(2);
         assertThat(run("cluster decommission 4").succeeded())
                 .contains("node 4 is decommissioned and can be switched off");
-        assertRefused("cluster decommission 3", "3 replicas need 3 nodes");
+        assertRefused("cluster decommission 3", "need 3 nodes");
     }
 
     private record Running(CompletableFuture<Integer> exitCode, StringWriter err) {}

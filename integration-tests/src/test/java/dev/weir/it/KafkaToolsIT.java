@@ -151,7 +151,8 @@ class KafkaToolsIT {
     }
 
     /// Node 2 is stopped halfway, so that a reassignment to it stays unfinished. The tool refuses
-    /// to target a node that is down, so `weir` starts those.
+    /// to target a node that is down, so `weir` starts those. It also cannot clear the throttle of
+    /// such a node.
     @Test
     void reassignToolExecutesReplacesCancelsAndVerifies() throws IOException {
         try (var cluster = ProcessCluster.start(directory.resolve("reassign"), 3)) {
@@ -185,7 +186,7 @@ class KafkaToolsIT {
                                     TOOLS + "TopicCommand",
                                     concat(server, "--describe", "--under-replicated-partitions")))
                     .doesNotContain("Topic: t");
-            assertThat(run("", reassign, concat(second, "--cancel")))
+            assertThat(run("", reassign, concat(second, "--cancel", "--preserve-throttles")))
                     .contains("Successfully cancelled");
 
             cluster.run("cluster", "reassign", "t", "--to", "2").assertSucceeded();
