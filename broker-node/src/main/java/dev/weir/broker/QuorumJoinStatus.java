@@ -137,13 +137,14 @@ final class QuorumJoinStatus {
                         .filter(voter -> listed.stream().noneMatch(each -> isSame(each, voter)))
                         .map(voter -> String.valueOf(voter.nodeId()))
                         .collect(Collectors.joining(", "));
-        return ids.isEmpty()
+        return ids.isEmpty() || listed.isEmpty()
                 ? ""
                 : "; these current voters are missing from quorum.voters or are listed there with a"
                         + " different directory id: "
                         + ids
                         + ". Editing quorum.voters does not change the voters, and a reformatted"
-                        + " node does not count towards the majority";
+                        + " node does not count towards the majority. An outdated list is normal"
+                        + " after 'weir cluster voters'";
     }
 
     private static boolean isSame(VoterConfig listed, QuorumStatus.VoterStatus voter) {

@@ -48,6 +48,19 @@ class FormatCommandTest {
     }
 
     @Test
+    void refusesToFoundSecondQuorumWithIdOfExistingCluster() throws IOException {
+        var soleVoter = "node.id=1\ndata.dir=data\nquorum.voters=1@127.0.0.1:9401\n";
+        Files.writeString(config, soleVoter);
+
+        assertThat(format("--cluster-id", CLUSTER.toString())).isEqualTo(1);
+        assertThat(err.toString()).contains("second quorum", "cluster.bootstrap");
+        assertThat(directory.resolve("data")).doesNotExist();
+
+        Files.writeString(config, soleVoter + "cluster.bootstrap=127.0.0.1:9502\n");
+        assertThat(format("--cluster-id", CLUSTER.toString())).isZero();
+    }
+
+    @Test
     void printsNoVoterEntryForObserver() throws IOException {
         Files.writeString(
                 config, "node.id=4\ndata.dir=data\ncluster.bootstrap=n1.example.org:9402\n");

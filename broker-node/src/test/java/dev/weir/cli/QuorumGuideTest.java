@@ -32,6 +32,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// Tests the procedures of docs/guides/quorum.md with the documented commands. Unless a procedure
 /// says otherwise, no configuration file is changed after a node's first start.
@@ -50,7 +51,7 @@ class QuorumGuideTest {
     }
 
     @Test
-    void growsFromOneVoterToThreeAndSurvivesTheLossOfTheFirst() {
+    void growsFromOneVoterToThreeAndSurvivesTheLossOfTheFirst() throws IOException {
         cluster.startVoters(1);
         cluster.run("topic create orders --partitions 1").succeeded();
         produce("before");
@@ -81,16 +82,40 @@ class QuorumGuideTest {
                 .containsExactly(
                         "step 1 of 1: added node 3; voters 1,2,3", "the voters are now 1,2,3");
         assertThat(cluster.run("cluster voters 1,2,3").succeeded()).startsWith("nothing to change");
-        cluster.awaitHealthy();
+        cluster.run("topic alter orders --replication-factor 3").succeeded();
+        awaitThreeInSyncReplicas();
 
-        cluster.stop(1);
-        cluster.run("topic create later --replication-factor 2").succeeded();
-        cluster.start(1);
+        cluster.loseDisk(1);
         produce("after");
         assertThat(read()).containsExactly("before", "after");
         assertThat(cluster.run("group describe billing --output json").succeeded())
                 .contains("\"lag\":1");
         assertThat(cluster.run("cluster quorum").succeeded()).contains("voter 1@" + address);
+
+        // An entry without a directory id must not make the new disk a quorum of its own.
+        cluster.set(1, "quorum.voters", "1@" + address);
+        cluster.set(1, "cluster.bootstrap", cluster.get(2, "internal.listen.address"));
+        cluster.format(1).succeeded();
+        cluster.start(1);
+        assertThat(cluster.runOn(1, "topic list").succeeded()).contains("orders");
+        cluster.run("cluster replace-voter 1").succeeded();
+    }
+
+    private void awaitThreeInSyncReplicas() {
+        try (var client = WeirClient.connect(cluster.bootstrap())) {
+            CliRunResult.await(
+                    () -> cluster.run("cluster reassignments"),
+                    _ ->
+                            Stream.of("orders", "__consumer_offsets")
+                                    .flatMap(
+                                            topic ->
+                                                    client
+                                                            .admin()
+                                                            .describeTopic(topic)
+                                                            .partitions()
+                                                            .stream())
+                                    .allMatch(partition -> partition.isr().size() == 3));
+        }
     }
 
     @Test
@@ -181,6 +206,10 @@ class QuorumGuideTest {
         cluster.startVoters(3);
         cluster.addBrokers(1, 4, 5);
         assertThat(cluster.run("cluster voters 1,2,3,4,5").succeeded()).startsWith("step 1 of 1");
+
+        // Nothing tells node 5 that it was removed. It finds out when the leader falls silent.
+        cluster.run("cluster remove-voter 5").succeeded();
+        cluster.awaitVoters(1, 2, 3, 4);
         cluster.run("cluster voters 1,2,3").succeeded();
 
         // Node 3 is a voter when it stops, and node 5 an observer. Neither has heard of node 6.

@@ -55,6 +55,25 @@ class BrokerConfigTest {
     }
 
     @Test
+    void quorumAddressOfObserverDefaultsToHostOfInternalListener() throws IOException {
+        Files.writeString(
+                file,
+                """
+                node.id=4
+                data.dir=data
+                internal.listen.address=0.0.0.0:9402
+                internal.advertised.address=n4:9402
+                cluster.bootstrap=n1:9402
+                insecure.listeners=true
+                """);
+
+        var config = BrokerConfig.load(file);
+
+        assertThat(config.quorumListenAddress()).hasToString("0.0.0.0:9401");
+        assertThat(config.quorumAdvertisedAddress()).hasToString("n4:9401");
+    }
+
+    @Test
     void readsRequiredKeysAndAppliesDefaults() throws IOException {
         Files.writeString(file, MINIMAL);
 
