@@ -17,6 +17,7 @@ import io.grpc.CallOptions;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import io.grpc.StatusException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.StatusProto;
@@ -289,6 +290,26 @@ class ReplicationLinkLifecycleTest {
     }
 
     @Test
+    void nodeThatIsShuttingDownIsUnavailableForValidHello() {
+        try (var leader = TestReplicationPeer.start(LEADER, TestReplicationPeer.addresses())) {
+            var hello =
+                    new ReplicationHandshake.OfFollower(
+                            ReplicationHandshake.PROTOCOL_VERSION,
+                            TestReplicationPeer.CLUSTER,
+                            FOLLOWER,
+                            UUID.randomUUID(),
+                            ReplicationLane.IN_SYNC,
+                            LEADER);
+            leader.transport.close();
+
+            var status = rejection(leader, ReplicationFrame.of(hello)).getStatus();
+
+            assertThat(status.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+            assertThat(status.getDescription()).isEqualTo("the node is shutting down");
+        }
+    }
+
+    @Test
     void keepsIdleStreamsAndDetectsUnresponsivePeers() throws Exception {
         var addresses = TestReplicationPeer.addresses();
         try (var leader = TestReplicationPeer.start(LEADER, addresses);
@@ -320,6 +341,12 @@ class ReplicationLinkLifecycleTest {
     }
 
     private static String rejectionReason(TestReplicationPeer leader, ReplicationFrame first) {
+        var failure = rejection(leader, first);
+        assertThat(failure.getStatus().getCode()).isEqualTo(Status.Code.FAILED_PRECONDITION);
+        return unpacked(StatusProto.fromThrowable(failure).getDetails(0)).getReason();
+    }
+
+    private static StatusException rejection(TestReplicationPeer leader, ReplicationFrame first) {
         var channel =
                 NettyChannelBuilder.forAddress("127.0.0.1", leader.address().port())
                         .usePlaintext()
@@ -330,11 +357,9 @@ class ReplicationLinkLifecycleTest {
                             channel, ReplicationMethod.METHOD, CallOptions.DEFAULT);
             call.write(first);
             call.read();
-            return "none";
-        } catch (io.grpc.StatusException e) {
-            assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.FAILED_PRECONDITION);
-            var details = StatusProto.fromThrowable(e).getDetails(0);
-            return unpacked(details).getReason();
+            throw new AssertionError("the stream was accepted");
+        } catch (StatusException e) {
+            return e;
         } catch (InterruptedException e) {
             throw new AssertionError(e);
         } finally {

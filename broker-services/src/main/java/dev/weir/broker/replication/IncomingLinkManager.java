@@ -226,8 +226,12 @@ final class IncomingLinkManager {
         }
 
         private void handleHello(ReplicationFrame frame) {
-            if (!(frame.hello() instanceof ReplicationHandshake.OfFollower hello)
-                    || context.isClosed()) {
+            if (context.isClosed()) {
+                frame.release();
+                rejectOnShutdown();
+                return;
+            }
+            if (!(frame.hello() instanceof ReplicationHandshake.OfFollower hello)) {
                 frame.release();
                 reject(
                         "NO_HELLO",
