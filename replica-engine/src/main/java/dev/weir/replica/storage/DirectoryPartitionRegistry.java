@@ -85,6 +85,9 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     /// Offline partitions to open once this node is not their leader. Guarded by `applyLock`.
     private final Set<TopicIdPartition> awaitingResignation = new HashSet<>();
 
+    /// Guarded by `applyLock`.
+    private final InitialCopyTracker initialCopies;
+
     private final QuarantineManager quarantine;
     private final LogRepairManager repairs;
 
@@ -129,6 +132,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
             Runnable onOpened) {
         this.directory = directory;
         this.context = context;
+        this.initialCopies = new InitialCopyTracker(context.identity().nodeId(), this::startsEmpty);
         this.recovery = recovery;
         this.highWatermarks = new ConcurrentHashMap<>(highWatermarks);
         this.strays = strays;
@@ -270,46 +274,66 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     private Optional<Supplier<Activation>> apply(
             ReplicaAssignmentChange change, boolean unverified) {
         return switch (change) {
-            case ReplicaAssignmentChange.Assigned next -> {
-                var last = assigned.put(next.id(), next);
-                if (last != null) {
-                    changePartition(last, next);
-                    yield maybeReopen(next);
-                }
-                if (next.assignment().isNewReplica(context.identity().nodeId())
-                        && !isBeingRemoved(next.id())) {
-                    strays.discardLeftovers(next.id());
-                }
-                strays.onAssigned(next.id());
-                if (!isBeingRemoved(next.id()) && !unverified && mayOpenLazily(next)) {
-                    open.put(next.id(), lazy(next));
-                    yield Optional.empty();
-                }
-                yield Optional.of(
-                        () ->
-                                openPartition(
-                                        next,
-                                        unverified
-                                                ? postFailureMode(next)
-                                                : RecoveryMode.KEEP_ALL));
-            }
+            case ReplicaAssignmentChange.Assigned next -> assign(next, unverified);
             case ReplicaAssignmentChange.Removed(TopicIdPartition id, var successor) -> {
-                var last = assigned.remove(id);
-                if (last != null
-                        && successor.isPresent()
-                        && open.get(id) instanceof LocalPartition partition) {
-                    // Pending requests then fail with the new leader as a hint.
-                    partition.applyImage(successor.get(), last.config(), last.logConfig());
-                }
-                highWatermarks.remove(id);
-                pendingRetries.remove(id);
-                corrupt.remove(id);
-                awaitingResignation.remove(id);
-                removals.values().removeIf(CompletableFuture::isDone);
-                removals.merge(id, remove(id), CompletableFuture::allOf);
+                successor.ifPresent(state -> redirectRequests(id, state));
+                unassign(id);
                 yield Optional.empty();
             }
         };
+    }
+
+    private Optional<Supplier<Activation>> assign(
+            ReplicaAssignmentChange.Assigned next, boolean unverified) {
+        var id = next.id();
+        if (initialCopies.onChanged(id, next.assignment())) {
+            LOG.atInfo()
+                    .addKeyValue("partition", id)
+                    .log(
+                            "Restarting the copy of a compacted partition, because node {} is now"
+                                    + " its leader",
+                            next.assignment().leaderId());
+            unassign(id);
+        }
+        var last = assigned.put(id, next);
+        if (last != null) {
+            changePartition(last, next);
+            return maybeReopen(next);
+        }
+        if (next.assignment().isNewReplica(context.identity().nodeId()) && !isBeingRemoved(id)) {
+            strays.discardLeftovers(id);
+        }
+        strays.onAssigned(id);
+        initialCopies.onAdded(next);
+        if (!isBeingRemoved(id) && !unverified && mayOpenLazily(next)) {
+            open.put(id, lazy(next));
+            return Optional.empty();
+        }
+        var mode = unverified ? postFailureMode(next) : RecoveryMode.KEEP_ALL;
+        return Optional.of(() -> openPartition(next, mode));
+    }
+
+    /// Makes the pending requests of a removed replica fail with the new leader as a hint.
+    private void redirectRequests(TopicIdPartition id, PartitionAssignment successor) {
+        var last = assigned.get(id);
+        if (last != null && open.get(id) instanceof LocalPartition partition) {
+            partition.applyImage(successor, last.config(), last.logConfig());
+        }
+    }
+
+    private void unassign(TopicIdPartition id) {
+        assigned.remove(id);
+        initialCopies.onRemoved(id);
+        highWatermarks.remove(id);
+        pendingRetries.remove(id);
+        corrupt.remove(id);
+        awaitingResignation.remove(id);
+        removals.values().removeIf(CompletableFuture::isDone);
+        removals.merge(id, remove(id), CompletableFuture::allOf);
+    }
+
+    private boolean startsEmpty(TopicIdPartition id) {
+        return !quarantine.protects(id) && (isBeingRemoved(id) || !strays.mayHaveFiles(id));
     }
 
     private boolean mayOpenLazily(ReplicaAssignmentChange.Assigned next) {

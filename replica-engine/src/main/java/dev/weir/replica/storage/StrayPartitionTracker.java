@@ -82,6 +82,19 @@ final class StrayPartitionTracker {
         }
     }
 
+    /// Returns whether a partition has files in this directory, or the disk fails to tell.
+    boolean mayHaveFiles(TopicIdPartition id) {
+        try {
+            return hasFiles(id);
+        } catch (LogException _) {
+            return true;
+        }
+    }
+
+    private boolean hasFiles(TopicIdPartition id) {
+        return directory.disk().isDirectory(directory.path().resolve(id.directoryName()));
+    }
+
     /// Updates the strays after an image was applied that is at least as new as the registration.
     ///
     /// @param assigned all partitions that the image assigns to this directory
@@ -128,10 +141,7 @@ final class StrayPartitionTracker {
     /// added.
     synchronized void discardLeftovers(TopicIdPartition id) {
         try {
-            if (!hasScanned
-                    || !directory
-                            .disk()
-                            .isDirectory(directory.path().resolve(id.directoryName()))) {
+            if (!hasScanned || !hasFiles(id)) {
                 return;
             }
             if (firstSeenMs.containsKey(id) && mayBeOrphan(id)) {
