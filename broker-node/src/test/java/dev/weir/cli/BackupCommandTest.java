@@ -419,6 +419,20 @@ class BackupCommandTest {
                 .containsAll(dump(from, "table"));
     }
 
+    @Test
+    void partitionThatCompactionHasShrunkIsCopiedAgain() {
+        topic("shrunk", 1, Map.of("retention.ms", "-1", "segment.bytes", "1048576"));
+        produce(from, "none", 60, _ -> record("shrunk", 0, 0, 100_000));
+        create("--topic shrunk").succeeded();
+        source.admin().alterTopic("shrunk", new TopicChange(0, Map.of("cleanup.policy", "compact"), List.of()), AlterMode.ALLOW_DELETION);
+        await(() -> source.admin().describeReplicas("shrunk").getFirst().sizeBytes() < 2_500_000);
+
+        var second = create("--topic shrunk --output json");
+
+        assertThat(number(second, "sizeBytes")).isBetween(100_000L, 2_500_000L);
+        assertThat(number(second, "formerTopics")).isZero();
+    }
+
     /// Backs up a topic, and runs `change` after about 1 MB has been copied.
     private CliRunResult createWhile(String topic, Runnable change) throws Exception {
         try (var proxy = new PausingProxy(sourceNode.node().port(), 1_000_000)) {

@@ -8,8 +8,10 @@ import static dev.weir.cli.KafkaTopicFixture.record;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.client.AlterMode;
 import dev.weir.client.ClientException;
 import dev.weir.client.NewTopic;
+import dev.weir.client.TopicChange;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 
@@ -150,10 +152,20 @@ class BackupFailoverTest {
         int leader = replicas.get(0);
         int follower = replicas.get(1);
         var via = address(6 - leader - follower);
+        // The lost records are large, so that the log looks as if compaction had shrunk it.
+        try (var client = WeirClient.connect(via)) {
+            var compacted = Map.of("cleanup.policy", "compact", "min.compaction.lag.ms", "3600000");
+            client.admin()
+                    .alterTopic(
+                            "unclean",
+                            new TopicChange(0, compacted, List.of()),
+                            AlterMode.ALLOW_DELETION);
+        }
+        cluster.awaitMetadataSync();
         var create = "backup create " + backup + " --topic unclean --bootstrap " + via;
         produce(via, "none", 10, i -> record("unclean", 0, i, 10));
         cluster.stop(follower);
-        produce(via, "none", 10, i -> record("unclean", 0, i, 20));
+        produce(via, "none", 10, i -> record("unclean", 0, i, 120_000));
         var lost = dump(via, "unclean");
         CliRunResult.of(create).succeeded();
 

@@ -168,29 +168,22 @@ public final class BackupCreator {
                                 : PartitionBackup.empty(startedAtMs));
                 partitions.getLast().segments().forEach(directory::requirePresent);
             }
+            Runnable addTopic = () -> addTasks(describe(listing, resumed.run(), partitions));
             retrier.run(
                     "describe topic " + listing.name(),
-                    () ->
-                            unlessDeleted(
-                                    listing.id(),
-                                    () -> {
-                                        var topic =
-                                                dropOversized(
-                                                        describe(
-                                                                listing,
-                                                                resumed.run(),
-                                                                partitions));
-                                        tasks.put(
-                                                topic.id(),
-                                                IntStream.range(0, partitions.size())
-                                                        .mapToObj(
-                                                                i ->
-                                                                        new PartitionBackupTask(
-                                                                                client, directory,
-                                                                                listener, topic, i))
-                                                        .toList());
-                                    }));
+                    () -> unlessDeleted(listing.id(), addTopic));
         }
+    }
+
+    private void addTasks(TopicBackup topic) {
+        var oversized = oversizedPartitions(topic);
+        var added = new ArrayList<PartitionBackupTask>();
+        for (int i = 0; i < topic.partitions().size(); i++) {
+            added.add(
+                    new PartitionBackupTask(
+                            client, directory, listener, topic, i, oversized.contains(i)));
+        }
+        tasks.put(topic.id(), added);
     }
 
     private TopicBackup describe(TopicListing listing, int run, List<PartitionBackup> partitions) {
@@ -216,10 +209,10 @@ public final class BackupCreator {
                 Map.of());
     }
 
-    /// Clears the compacted partitions whose backup consists mostly of overwritten records.
-    private TopicBackup dropOversized(TopicBackup topic) {
+    /// Returns the compacted partitions whose backup is much larger than their log.
+    private Set<Integer> oversizedPartitions(TopicBackup topic) {
         if (!topic.isCompacted() || topic.sizeBytes() == 0) {
-            return topic;
+            return Set.of();
         }
         var sizes =
                 admin.describeReplicas(topic.name()).stream()
@@ -228,13 +221,14 @@ public final class BackupCreator {
                                         ReplicaUsage::partition,
                                         ReplicaUsage::sizeBytes,
                                         Math::max));
-        var partitions = new ArrayList<>(topic.partitions());
-        for (int i = 0; i < partitions.size(); i++) {
-            if (partitions.get(i).isOversized(sizes.getOrDefault(i, Long.MAX_VALUE))) {
-                partitions.set(i, partitions.get(i).cleared(startedAtMs));
-            }
-        }
-        return topic.withPartitions(partitions);
+        return IntStream.range(0, topic.partitions().size())
+                .filter(
+                        i ->
+                                topic.partitions()
+                                        .get(i)
+                                        .isOversized(sizes.getOrDefault(i, Long.MAX_VALUE)))
+                .boxed()
+                .collect(Collectors.toSet());
     }
 
     /// Returns the committed offsets by topic name, group and partition.

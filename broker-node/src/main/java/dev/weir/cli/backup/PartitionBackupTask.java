@@ -34,6 +34,7 @@ final class PartitionBackupTask {
     private final BackupListener listener;
     private final TopicBackup topic;
     private final TopicPartition partition;
+    private final boolean isOversized;
     private final AtomicLong copiedBytes = new AtomicLong();
 
     /// The state that is flushed to disk.
@@ -51,17 +52,21 @@ final class PartitionBackupTask {
     private @Nullable BatchFingerprint lastBatch;
 
     /// Creates a task that continues from the state that `topic` has for the partition.
+    ///
+    /// @param isOversized whether to copy the partition again to drop its overwritten records
     PartitionBackupTask(
             WeirClient client,
             BackupDirectory directory,
             BackupListener listener,
             TopicBackup topic,
-            int partition) {
+            int partition,
+            boolean isOversized) {
         this.client = client;
         this.directory = directory;
         this.listener = listener;
         this.topic = topic;
         this.partition = new TopicPartition(topic.name(), partition);
+        this.isOversized = isOversized;
         this.state = topic.partitions().get(partition);
         this.isContinued = !state.segments().isEmpty();
     }
@@ -161,15 +166,20 @@ final class PartitionBackupTask {
         }
     }
 
+    /// Returns whether the backup can be extended after `last`. Clears the state if it cannot.
     private boolean continuesFrom(BatchFingerprint last, RecordBatch found) {
         requireIntact(found);
         var continuity = last.compareWith(BatchFingerprint.of(found));
+        // Divergence is checked before the size, because a log that has lost records is small too.
         if (continuity == Continuity.DIVERGED) {
             onDiverged();
-        } else if (continuity == Continuity.UNKNOWN) {
-            restartFrom(state.cleared(topic.capturedAtMs()));
+            return false;
         }
-        return continuity == Continuity.CONTINUES;
+        if (continuity == Continuity.UNKNOWN || (isOversized && isContinued)) {
+            restartFrom(state.cleared(topic.capturedAtMs()));
+            return false;
+        }
+        return true;
     }
 
     private void onDiverged() {
