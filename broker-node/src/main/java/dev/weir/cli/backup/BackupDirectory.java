@@ -55,11 +55,7 @@ public final class BackupDirectory implements AutoCloseable {
     public static BackupDirectory openForWriting(Path root) {
         try {
             if (Files.notExists(root)) {
-                var _ =
-                        Files.createDirectories(
-                                root,
-                                PosixFilePermissions.asFileAttribute(
-                                        PosixFilePermissions.fromString("rwx------")));
+                createPrivateDirectory(root);
                 AtomicFile.syncParent(root);
             }
             requireBackupOrEmpty(root);
@@ -82,6 +78,11 @@ public final class BackupDirectory implements AutoCloseable {
         } catch (IOException e) {
             throw BackupException.cannotRead(file, e);
         }
+    }
+
+    private static void createPrivateDirectory(Path directory) throws IOException {
+        var ownerOnly = PosixFilePermissions.fromString("rwx------");
+        var _ = Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(ownerOnly));
     }
 
     private static void requireBackupOrEmpty(Path root) throws IOException {
@@ -171,7 +172,8 @@ public final class BackupDirectory implements AutoCloseable {
         // The checkpoint comes first, because it marks the directory as a backup.
         write(CHECKPOINT, checkpoint);
         try {
-            var _ = Files.createDirectories(root.resolve(SEGMENTS));
+            // The root may have been created by the operator, with wider permissions.
+            createPrivateDirectory(root.resolve(SEGMENTS));
             var used = new HashSet<>(completed.files());
             used.addAll(checkpoint.files());
             deleteSegmentsExcept(used);

@@ -26,6 +26,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -221,6 +222,16 @@ class BackupDirectoryTest {
         }
 
         assertThat(read()).containsExactly(0L);
+    }
+
+    @Test
+    void recordsAreAccessibleOnlyToOwnerEvenInPublicDirectory() throws IOException {
+        Files.setPosixFilePermissions(root, PosixFilePermissions.fromString("rwxr-xr-x"));
+
+        write(0);
+
+        assertThat(Files.getPosixFilePermissions(root.resolve("segments")))
+                .isEqualTo(PosixFilePermissions.fromString("rwx------"));
     }
 
     @Test
