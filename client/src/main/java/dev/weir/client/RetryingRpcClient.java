@@ -12,7 +12,10 @@ import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.stub.AbstractStub;
 
+import org.jspecify.annotations.Nullable;
+
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -25,8 +28,17 @@ final class RetryingRpcClient {
 
     private final NodeConnections nodes;
     private final Duration timeout;
+    private final @Nullable LeaderAddressCache leaders;
 
+    /// Creates a client that looks up the leader for every attempt.
     RetryingRpcClient(NodeConnections nodes, Duration timeout) {
+        this(nodes, timeout, null);
+    }
+
+    /// @param leaders the cache for leader lookups, or `null` for none
+    RetryingRpcClient(
+            NodeConnections nodes, Duration timeout, @Nullable LeaderAddressCache leaders) {
+        this.leaders = leaders;
         this.nodes = nodes;
         this.timeout = timeout;
     }
@@ -112,8 +124,15 @@ final class RetryingRpcClient {
     /// @throws ClientException if the partition does not exist
     /// @throws io.grpc.StatusRuntimeException `UNAVAILABLE` if the partition has no leader
     String leaderAddress(ManagedChannel anyChannel, TopicPartition partition) {
-        var address =
-                leaderAddress(describeTopic(anyChannel, partition.topic()).getTopic(), partition);
+        var cached = leaders == null ? Optional.<String>empty() : leaders.get(partition);
+        if (cached.isPresent()) {
+            return cached.get();
+        }
+        var topic = describeTopic(anyChannel, partition.topic()).getTopic();
+        if (leaders != null) {
+            leaders.put(topic);
+        }
+        var address = leaderAddress(topic, partition);
         if (address.isEmpty()) {
             throw Status.UNAVAILABLE
                     .withDescription(partition + " has no leader")
@@ -129,7 +148,7 @@ final class RetryingRpcClient {
     }
 
     /// Like [#query], but calls the partition's leader, or a node that forwards to it. The leader
-    /// is looked up for each attempt.
+    /// is looked up for each attempt, unless it is cached.
     <T> T queryLeader(TopicPartition partition, Function<ManagedChannel, T> call) {
         return query(
                 anyChannel -> {

@@ -49,13 +49,9 @@ public final class StoredBatchReader implements AutoCloseable {
     /// @param leaderEpoch the epoch of the leader that served them
     public record Chunk(ByteBuffer batches, long highWatermark, int leaderEpoch) {}
 
-    StoredBatchReader(
-            NodeConnections nodes,
-            ConnectionConfig config,
-            TopicPartition partition,
-            String topicId) {
-        this.nodes = nodes;
-        this.rpc = new RetryingRpcClient(nodes, config.requestTimeout());
+    StoredBatchReader(RetryingRpcClient rpc, TopicPartition partition, String topicId) {
+        this.nodes = rpc.nodes();
+        this.rpc = rpc;
         this.partition = partition;
         this.topic =
                 TopicRef.newBuilder()

@@ -18,6 +18,10 @@ public final class WeirClient implements AutoCloseable {
 
     private final ConnectionConfig config;
     private final NodeConnections nodes;
+
+    /// The client of the readers and writers that copy one partition each.
+    private final RetryingRpcClient copyRpc;
+
     private final AutoCloseable transport;
     private final Function<NodeConnections, ProducerConnections> producerConnections;
 
@@ -28,6 +32,9 @@ public final class WeirClient implements AutoCloseable {
             Function<NodeConnections, ProducerConnections> producerConnections) {
         this.config = config;
         this.nodes = new NodeConnections(config, connect, ReachabilityProbe::isUnreachable);
+        this.copyRpc =
+                new RetryingRpcClient(
+                        nodes, config.requestTimeout(), new LeaderAddressCache(System::nanoTime));
         this.transport = transport;
         this.producerConnections = producerConnections;
     }
@@ -92,15 +99,14 @@ public final class WeirClient implements AutoCloseable {
     /// Like [#offsetPreservingWriter()], but connects to the leader of `partition`, so that batches
     /// for this partition need not be forwarded.
     public OffsetPreservingWriter offsetPreservingWriter(TopicPartition partition) {
-        var rpc = new RetryingRpcClient(nodes, config.requestTimeout());
-        return new OffsetPreservingWriter(nodes, config, () -> rpc.routeToLeader(partition));
+        return new OffsetPreservingWriter(nodes, config, () -> copyRpc.routeToLeader(partition));
     }
 
     /// Creates a reader for the stored batches of one partition. The caller must close it.
     ///
     /// @param topicId the topic's ID, as 32 hexadecimal digits
     public StoredBatchReader storedBatchReader(TopicPartition partition, String topicId) {
-        return new StoredBatchReader(nodes, config, partition, topicId);
+        return new StoredBatchReader(copyRpc, partition, topicId);
     }
 
     /// Returns an admin client. It shares this client's connections and does not need to be closed.
