@@ -19,11 +19,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.BiConsumer;
-import java.util.stream.IntStream;
+import java.util.function.Consumer;
 
 /// One run of `weir backup restore`, which writes a backup into a cluster.
 ///
@@ -68,7 +66,7 @@ public final class BackupRestorer {
                         .filter(each -> each.action() == Action.RESUME)
                         .map(RestorePlan.Topic::backup)
                         .toList();
-        forEachPartition("compare", resumed, PartitionRestoreTask::compare);
+        forEachPartition("compare", "compared", resumed, PartitionRestoreTask::compare);
         planner.warnings().forEach(listener::onWarning);
         return plan;
     }
@@ -89,21 +87,12 @@ public final class BackupRestorer {
         retrier.run(
                 "mark the restore as started",
                 () -> markers.write(backups, RestoreMarkers.Stage.COPYING));
-        forEachPartition("restore", backups, PartitionRestoreTask::restore);
+        forEachPartition("restore", "restored", backups, PartitionRestoreTask::restore);
         restoreGroupOffsets(backups);
         retrier.run(
                 "mark the records as restored",
                 () -> markers.write(backups, RestoreMarkers.Stage.COPIED));
-        plan.groupConfigs()
-                .forEach(
-                        (group, configs) ->
-                                retrier.run(
-                                        "configure group " + group,
-                                        () ->
-                                                admin.alterConfigs(
-                                                        new ConfigResource.Group(group),
-                                                        configs,
-                                                        List.of())));
+        plan.groupConfigs().forEach(this::configureGroup);
         for (var topic : plan.topics()) {
             listener.onProgress("configuring topic " + topic.backup().name());
             retrier.run("configure topic " + topic.backup().name(), () -> finish(topic));
@@ -148,33 +137,18 @@ public final class BackupRestorer {
                         false);
     }
 
-    /// Runs a step for all partitions of existing topics, and passes it the topic's ID in the
-    /// cluster.
+    /// Runs a step for all partitions of topics that exist in the cluster.
+    ///
+    /// @param verb names the step in errors
+    /// @param participle names the step in the progress line
     private void forEachPartition(
-            String verb, List<TopicBackup> topics, BiConsumer<PartitionRestoreTask, String> step) {
-        var ids = new HashMap<String, String>();
+            String verb,
+            String participle,
+            List<TopicBackup> topics,
+            Consumer<PartitionRestoreTask> step) {
         var all = new ArrayList<PartitionRestoreTask>();
         for (var topic : topics) {
-            ids.put(
-                    topic.name(),
-                    retrier.call(
-                                    "describe topic " + topic.name(),
-                                    () -> admin.describeTopic(topic.name()))
-                            .id());
-            all.addAll(
-                    tasks.computeIfAbsent(
-                            topic.name(),
-                            _ ->
-                                    IntStream.range(0, topic.partitions().size())
-                                            .mapToObj(
-                                                    i ->
-                                                            new PartitionRestoreTask(
-                                                                    client,
-                                                                    directory,
-                                                                    new TopicPartition(
-                                                                            topic.name(), i),
-                                                                    topic.partitions().get(i)))
-                                            .toList()));
+            all.addAll(tasks.computeIfAbsent(topic.name(), _ -> createTasks(topic)));
         }
         long totalBytes = topics.stream().mapToLong(TopicBackup::sizeBytes).sum();
         ParallelTasks.run(
@@ -183,42 +157,49 @@ public final class BackupRestorer {
                         retrier.run(
                                 verb + " " + task.partition(),
                                 task::restoredBytes,
-                                () ->
-                                        step.accept(
-                                                task,
-                                                Objects.requireNonNull(
-                                                        ids.get(task.partition().topic())))),
-                finished ->
-                        listener.onProgress(
-                                "%sd %,d of %,d MB, %,d of %,d partitions complete"
-                                        .formatted(
-                                                verb,
-                                                all.stream()
-                                                                .mapToLong(
-                                                                        PartitionRestoreTask
-                                                                                ::restoredBytes)
-                                                                .sum()
-                                                        / 1_000_000,
-                                                totalBytes / 1_000_000,
-                                                finished,
-                                                all.size())));
+                                () -> step.accept(task)),
+                finished -> {
+                    long doneBytes =
+                            all.stream().mapToLong(PartitionRestoreTask::restoredBytes).sum();
+                    listener.onProgress(
+                            "%s %,d of %,d MB, %,d of %,d partitions complete"
+                                    .formatted(
+                                            participle,
+                                            doneBytes / 1_000_000,
+                                            totalBytes / 1_000_000,
+                                            finished,
+                                            all.size()));
+                });
+    }
+
+    private List<PartitionRestoreTask> createTasks(TopicBackup topic) {
+        var name = topic.name();
+        var topicId = retrier.call("describe topic " + name, () -> admin.describeTopic(name)).id();
+        var created = new ArrayList<PartitionRestoreTask>();
+        for (int i = 0; i < topic.partitions().size(); i++) {
+            var partition = new TopicPartition(name, i);
+            created.add(
+                    new PartitionRestoreTask(
+                            client, directory, partition, topicId, topic.partitions().get(i)));
+        }
+        return created;
+    }
+
+    private void configureGroup(String group, Map<String, String> configs) {
+        retrier.run(
+                "configure group " + group,
+                () -> admin.alterConfigs(new ConfigResource.Group(group), configs, List.of()));
     }
 
     private void restoreGroupOffsets(List<TopicBackup> topics) {
         var byGroup = new TreeMap<String, Map<TopicPartition, CommittedOffset>>();
         for (var topic : topics) {
-            topic.groups()
-                    .forEach(
-                            (group, offsets) ->
-                                    offsets.forEach(
-                                            (partition, committed) ->
-                                                    byGroup.computeIfAbsent(
-                                                                    group, _ -> new HashMap<>())
-                                                            .put(
-                                                                    new TopicPartition(
-                                                                            topic.name(),
-                                                                            partition),
-                                                                    committed)));
+            for (var group : topic.groups().entrySet()) {
+                var offsets = byGroup.computeIfAbsent(group.getKey(), _ -> new HashMap<>());
+                for (var each : group.getValue().entrySet()) {
+                    offsets.put(new TopicPartition(topic.name(), each.getKey()), each.getValue());
+                }
+            }
         }
         var target = new GroupOffsets(admin);
         byGroup.forEach(

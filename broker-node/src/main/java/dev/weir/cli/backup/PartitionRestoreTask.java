@@ -27,6 +27,7 @@ final class PartitionRestoreTask {
     private final WeirClient client;
     private final BackupDirectory directory;
     private final TopicPartition partition;
+    private final String topicId;
     private final PartitionBackup backup;
     private final AtomicLong restoredBytes = new AtomicLong();
     private long writtenBytes;
@@ -34,14 +35,17 @@ final class PartitionRestoreTask {
     /// The offset below which the cluster is known to have the backup's records.
     private long confirmedOffset;
 
+    /// @param topicId the ID of the topic in the target cluster
     PartitionRestoreTask(
             WeirClient client,
             BackupDirectory directory,
             TopicPartition partition,
+            String topicId,
             PartitionBackup backup) {
         this.client = client;
         this.directory = directory;
         this.partition = partition;
+        this.topicId = topicId;
         this.backup = backup;
     }
 
@@ -63,25 +67,24 @@ final class PartitionRestoreTask {
     /// Checks that the partition holds a prefix of the backup. Changes nothing.
     ///
     /// @throws BackupException if it holds any other record
-    void compare(String topicId) {
+    void compare() {
         try (var reader = client.storedBatchReader(partition, topicId)) {
             var bounds = reader.bounds();
-            if (bounds.highWatermark() > backup.endOffset()
-                    || bounds.logStartOffset() > backup.logStartOffset()) {
-                throw differsAt(
-                        bounds.highWatermark() > backup.endOffset()
-                                ? backup.endOffset()
-                                : backup.logStartOffset());
+            if (bounds.highWatermark() > backup.endOffset()) {
+                throw differsAt(backup.endOffset());
+            }
+            if (bounds.logStartOffset() > backup.logStartOffset()) {
+                throw differsAt(backup.logStartOffset());
             }
             confirmedOffset =
                     Math.clamp(confirmedOffset, bounds.logStartOffset(), bounds.highWatermark());
             if (confirmedOffset < bounds.highWatermark()) {
-                compare(reader, bounds.highWatermark());
+                compareBatches(reader, bounds.highWatermark());
             }
         }
     }
 
-    private void compare(StoredBatchReader reader, long endOffset) {
+    private void compareBatches(StoredBatchReader reader, long endOffset) {
         reader.seek(confirmedOffset);
         try (var source = new RestoreBatchSource(directory, backup, confirmedOffset)) {
             while (confirmedOffset < endOffset) {
@@ -113,8 +116,8 @@ final class PartitionRestoreTask {
     /// Writes the missing batches, and sets the log start offset.
     ///
     /// @throws ClientException if the cluster fails; calling the method again resumes
-    void restore(String topicId) {
-        compare(topicId);
+    void restore() {
+        compare();
         try (var source = new RestoreBatchSource(directory, backup, confirmedOffset);
                 var writer = client.offsetPreservingWriter(partition)) {
             long unconfirmedBytes = 0;
