@@ -53,13 +53,14 @@ public final class BackupVerifier {
                         topic ->
                                 results.getOrDefault(
                                         topic.label(),
-                                        new VerifiedTopic(topic, 0, 0, Long.MAX_VALUE)))
+                                        new VerifiedTopic(topic, 0, 0, 0, Long.MAX_VALUE)))
                 .toList();
     }
 
     private VerifiedTopic verify(Part part) {
         long startOffset = part.partition.logStartOffset();
         long records = 0;
+        long retainedBytes = 0;
         int maxBatchBytes = 0;
         long oldestMs = Long.MAX_VALUE;
         try (var reader = new BackupBatchReader(directory, part.partition.segments())) {
@@ -67,6 +68,7 @@ public final class BackupVerifier {
                 readBytes.addAndGet(batch.sizeBytes());
                 if (batch.nextOffset() > startOffset && batch.recordCount() > 0) {
                     records += countFrom(batch, startOffset);
+                    retainedBytes += batch.sizeBytes();
                     maxBatchBytes = Math.max(maxBatchBytes, batch.sizeBytes());
                     oldestMs =
                             batch.maxTimestampMs() < 0
@@ -78,7 +80,7 @@ public final class BackupVerifier {
             throw new BackupException(
                     "topic %s: %s".formatted(part.topic.label(), e.getMessage()), e);
         }
-        return new VerifiedTopic(part.topic, records, maxBatchBytes, oldestMs);
+        return new VerifiedTopic(part.topic, records, retainedBytes, maxBatchBytes, oldestMs);
     }
 
     /// Counts a batch's records from an offset on. The result is an upper bound if the offset lies

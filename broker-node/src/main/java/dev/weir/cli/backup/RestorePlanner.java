@@ -93,6 +93,8 @@ final class RestorePlanner {
                                             .noneMatch(topic -> topic.groups().containsKey(group)));
         }
         requireInactiveGroups(planned);
+        RestoreSpaceCheck.requireSpace(
+                planned, retrier.call("read the free disk space", admin::describeNodes));
         return new RestorePlan(planned, groupConfigs);
     }
 

@@ -6,16 +6,22 @@ import dev.weir.cli.backup.core.TopicBackup;
 /// A topic whose backup has been read completely and found intact.
 ///
 /// @param records the number of records from the log start offsets on
+/// @param retainedBytes the size of the batches that contain these records
 /// @param maxBatchBytes the size of the largest batch
 /// @param oldestTimestampMs the lowest maximum timestamp of any batch, in milliseconds since the
 ///   Unix epoch; `Long.MAX_VALUE` if there is none
 public record VerifiedTopic(
-        TopicBackup topic, long records, int maxBatchBytes, long oldestTimestampMs) {
+        TopicBackup topic,
+        long records,
+        long retainedBytes,
+        int maxBatchBytes,
+        long oldestTimestampMs) {
 
     VerifiedTopic plus(VerifiedTopic other) {
         return new VerifiedTopic(
                 topic,
                 records + other.records,
+                retainedBytes + other.retainedBytes,
                 Math.max(maxBatchBytes, other.maxBatchBytes),
                 Math.min(oldestTimestampMs, other.oldestTimestampMs));
     }
