@@ -356,6 +356,27 @@ class BackupCommandTest {
     }
 
     @Test
+    void startsNewSegmentAt64MiBAndDropsExpiredSegment() throws IOException {
+        var first = topic("rolled", 1, Map.of());
+        fill("rolled", 0, 70, 900_000);
+        create("--topic rolled").succeeded();
+        fill("rolled", 0, 10, 900_000);
+        create("--topic rolled").succeeded();
+
+        assertThat(segments()).hasSize(2);
+        // The first segment ends at offset 75.
+        source.admin().deleteRecords(Map.of(first, StartPosition.at(72)));
+        create("--topic rolled").succeeded();
+        restore("").succeeded();
+        assertRestored("rolled");
+
+        source.admin().deleteRecords(Map.of(first, StartPosition.at(75)));
+        create("--topic rolled").succeeded();
+        assertThat(segments()).hasSize(1);
+        assertThat(verify().succeeded()).containsPattern("rolled +1 +1 +5 ");
+    }
+
+    @Test
     void keepsDeletedAndRecreatedTopicsAsFormerVersionsUntilPruned() throws IOException {
         var gone = topic("old-gone", 1, Map.of());
         topic("old-again", 1, Map.of());
@@ -424,7 +445,11 @@ class BackupCommandTest {
         topic("shrunk", 1, Map.of("retention.ms", "-1", "segment.bytes", "1048576"));
         produce(from, "none", 60, _ -> record("shrunk", 0, 0, 100_000));
         create("--topic shrunk").succeeded();
-        source.admin().alterTopic("shrunk", new TopicChange(0, Map.of("cleanup.policy", "compact"), List.of()), AlterMode.ALLOW_DELETION);
+        source.admin()
+                .alterTopic(
+                        "shrunk",
+                        new TopicChange(0, Map.of("cleanup.policy", "compact"), List.of()),
+                        AlterMode.ALLOW_DELETION);
         await(() -> source.admin().describeReplicas("shrunk").getFirst().sizeBytes() < 2_500_000);
 
         var second = create("--topic shrunk --output json");
