@@ -114,8 +114,7 @@ final class DecommissionCommand extends ClientCommand {
     }
 
     private ProgressPoller.Poll advance(Admin admin, ProgressPoller poller) {
-        // Look first, because repeating the call would restart a decommission that was cancelled.
-        var current = admin.reassignments().decommission(nodeId, true);
+        var current = admin.reassignments().resumeDecommission(nodeId);
         if (!poller.isCurrent(current.getMetadataOffset())) {
             return ProgressPoller.stale();
         }
@@ -124,7 +123,7 @@ final class DecommissionCommand extends ClientCommand {
                     "the decommission of node %d was cancelled: 'weir cluster history' shows by whom"
                             .formatted(nodeId));
         }
-        latest = admin.reassignments().decommission(nodeId, false);
+        latest = current;
         return isComplete()
                 ? new ProgressPoller.Poll.Complete()
                 : new ProgressPoller.Poll.Pending(progress(), latest.getBlocked());

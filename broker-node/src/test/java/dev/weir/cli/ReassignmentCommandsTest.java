@@ -22,6 +22,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /// Tests the commands that reassign partitions, on a cluster of three voters and one other broker.
 /// A reassignment to a stopped node stays unfinished, so the tests use one to observe progress.
@@ -123,9 +125,7 @@ class ReassignmentCommandsTest {
         run("topic create blocked --replica-assignment 1:2").succeeded();
         cluster.stop(3);
         try {
-            var waiting =
-                    CompletableFuture.supplyAsync(
-                            () -> run("cluster reassign blocked --to 1,3 --wait"));
+            var waiting = inBackground(() -> run("cluster reassign blocked --to 1,3 --wait"));
 
             CliRunResult.await(
                     () -> run("cluster reassignments"),
@@ -201,6 +201,13 @@ class ReassignmentCommandsTest {
         assertRefused("cluster decommission 3", "need 3 nodes");
     }
 
+    /// Uses its own thread, because the nodes need the common pool.
+    private static <T> CompletableFuture<T> inBackground(Supplier<T> command) {
+        return CompletableFuture.supplyAsync(
+                        command, task -> Thread.ofPlatform().daemon().start(task))
+                .orTimeout(90, TimeUnit.SECONDS);
+    }
+
     private record Running(CompletableFuture<Integer> exitCode, StringWriter err) {}
 
     /// Starts the command, and returns when it reports that it waits for node 3.
@@ -210,7 +217,7 @@ class ReassignmentCommandsTest {
                 ("cluster decommission 4 --bootstrap 127.0.0.1:" + cluster.node(nodeId).port())
                         .split(" ");
         var exitCode =
-                CompletableFuture.supplyAsync(
+                inBackground(
                         () ->
                                 Weir.run(
                                         new PrintWriter(new StringWriter()),

@@ -131,6 +131,14 @@ public final class ReassignmentAdmin {
         return repeatable(stub -> stub.decommissionNode(request));
     }
 
+    /// Like [#decommission], but never starts one. The stage is `DECOMMISSION_STAGE_NOT_STARTED` if
+    /// the decommission was cancelled meanwhile.
+    public DecommissionNodeResponse resumeDecommission(int nodeId) {
+        var request =
+                DecommissionNodeRequest.newBuilder().setNodeId(nodeId).setResumeOnly(true).build();
+        return repeatable(stub -> stub.decommissionNode(request));
+    }
+
     /// Makes a node that is being decommissioned a normal node again. Replicas that have already
     /// moved stay on their new nodes.
     public CancelDecommissionResponse cancelDecommission(int nodeId) {

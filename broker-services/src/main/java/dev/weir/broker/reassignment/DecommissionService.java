@@ -70,13 +70,20 @@ public final class DecommissionService {
     /// problem as the condition that the decommission waits for.
     ///
     /// @param validateOnly whether to return the plan and the current stage without a change
+    /// @param resumeOnly whether to leave a node unchanged that is not being decommissioned
     public CompletionStage<DecommissionStatus> advance(
-            int nodeId, boolean validateOnly, RequestContext caller) {
+            int nodeId, boolean validateOnly, boolean resumeOnly, RequestContext caller) {
         var commands = authorize(nodeId, caller);
         return commands.latestImage()
                 .thenCompose(
                         image -> {
-                            var step = new Step(nodeId, validateOnly, caller, commands);
+                            boolean isPreview =
+                                    validateOnly
+                                            || (resumeOnly
+                                                    && !image.brokers()
+                                                            .membership(nodeId)
+                                                            .isLeaving());
+                            var step = new Step(nodeId, isPreview, caller, commands);
                             return switch (image.brokers().membership(nodeId)) {
                                 case JOINING, ACTIVE ->
                                         commands.changeMembership(

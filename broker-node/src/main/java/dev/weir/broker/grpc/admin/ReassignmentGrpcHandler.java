@@ -166,7 +166,11 @@ public final class ReassignmentGrpcHandler
                 observer,
                 caller ->
                         decommissions
-                                .advance(request.getNodeId(), request.getValidateOnly(), caller)
+                                .advance(
+                                        request.getNodeId(),
+                                        request.getValidateOnly(),
+                                        request.getResumeOnly(),
+                                        caller)
                                 .thenApply(ReassignmentMessages::decommission));
     }
 
