@@ -11,6 +11,7 @@ import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
@@ -44,6 +45,8 @@ final class RaftRpcInterceptor implements GrpcServices.Customizer, ServerInterce
     /// Does nothing until the server is running.
     private volatile Consumer<RaftPeerId> linkBrokenListener = _ -> {};
 
+    private volatile Consumer<TermIndex> voteRequestListener = _ -> {};
+
     /// Creates the interceptor for the voter with this peer id.
     RaftRpcInterceptor(String peerId, VoterAdmissionGate gate) {
         this.gate = gate;
@@ -55,6 +58,14 @@ final class RaftRpcInterceptor implements GrpcServices.Customizer, ServerInterce
     /// @param listener called on the transport's threads; must not block
     void setLinkBrokenListener(Consumer<RaftPeerId> listener) {
         linkBrokenListener = listener;
+    }
+
+    /// Sets the listener for processed vote requests other than pre-votes. It receives the
+    /// candidate's last log entry.
+    ///
+    /// @param listener called on the transport's threads; must not block
+    void setVoteRequestListener(Consumer<TermIndex> listener) {
+        voteRequestListener = listener;
     }
 
     @Override
@@ -88,6 +99,7 @@ final class RaftRpcInterceptor implements GrpcServices.Customizer, ServerInterce
         private final InboundRaftCallFilter inbound = new InboundRaftCallFilter(gate);
         private boolean isEnded;
         private @Nullable RaftPeerId appender;
+        private @Nullable TermIndex candidateLastEntry;
 
         private FilteringListener(ServerCall<Q, R> call, ServerCall.Listener<Q> next) {
             super(next);
@@ -102,6 +114,11 @@ final class RaftRpcInterceptor implements GrpcServices.Customizer, ServerInterce
             var header = header(message);
             if (message instanceof AppendEntriesRequestProto && appender == null) {
                 appender = header == null ? null : RaftPeerId.valueOf(header.getRequestorId());
+            }
+            if (message instanceof RequestVoteRequestProto vote
+                    && !vote.getPreVote()
+                    && vote.hasCandidateLastEntry()) {
+                candidateLastEntry = TermIndex.valueOf(vote.getCandidateLastEntry());
             }
             if (header == null) {
                 super.onMessage(message);
@@ -139,6 +156,9 @@ final class RaftRpcInterceptor implements GrpcServices.Customizer, ServerInterce
         public void onHalfClose() {
             if (!isEnded) {
                 super.onHalfClose();
+                if (candidateLastEntry != null) {
+                    voteRequestListener.accept(candidateLastEntry);
+                }
             }
         }
     }

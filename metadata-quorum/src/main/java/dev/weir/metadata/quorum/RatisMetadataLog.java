@@ -138,6 +138,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
                     new LeaderFailureDetector(
                             log, new RetryingBrokerPortProbe(new TcpBrokerPortProbe()));
             interceptor.setLinkBrokenListener(failureDetector::onLinkBroken);
+            interceptor.setVoteRequestListener(new OutdatedCandidateDetector(log)::onVoteRequest);
             gate.open(log.division);
             return log;
         } catch (IOException | RuntimeException e) {
@@ -515,6 +516,12 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
             }
         }
         stepDown();
+    }
+
+    /// Returns whether this voter's log is more up to date than one that ends with `lastEntry`.
+    boolean hasEntryAfter(TermIndex lastEntry) {
+        var own = division.getRaftLog().getLastEntryTermIndex();
+        return own != null && own.compareTo(lastEntry) > 0;
     }
 
     private long lastCommittedIndex() {

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.quorum;
+
+import org.apache.ratis.server.protocol.TermIndex;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/// Starts an election when this voter has rejected a candidate for its shorter log, and no leader
+/// results.
+///
+/// A candidate to which the leader hands over skips the pre-vote. If the old leader then hangs
+/// instead of voting, Ratis repeats that election for as long as the hang lasts. Each round has a
+/// new term, which restarts the election timer of the only voter that could win.
+///
+/// Thread-safe. [#onVoteRequest] does not block.
+final class OutdatedCandidateDetector {
+
+    private static final Logger LOG = LoggerFactory.getLogger(OutdatedCandidateDetector.class);
+
+    /// The time that the candidate gets to win with the votes of others.
+    private static final long DELAY_MS = 300;
+
+    private final RatisMetadataLog log;
+    private final AtomicBoolean isChecking = new AtomicBoolean();
+
+    OutdatedCandidateDetector(RatisMetadataLog log) {
+        this.log = log;
+    }
+
+    /// Handles a vote request, other than a pre-vote, that Ratis has responded to.
+    void onVoteRequest(TermIndex candidateLastEntry) {
+        if (isChecking.compareAndSet(false, true)) {
+            var _ =
+                    Thread.ofVirtual()
+                            .name("weir-outdated-candidate")
+                            .start(() -> check(candidateLastEntry));
+        }
+    }
+
+    private void check(TermIndex candidateLastEntry) {
+        try {
+            Thread.sleep(DELAY_MS + log.timeouts().electionExtensionMs() / 2);
+            if (log.hasEntryAfter(candidateLastEntry) && log.startPreVoteIfLeaderless()) {
+                LOG.info(
+                        "The candidate for quorum leader has a shorter log than this voter;"
+                            + " starting an election");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (RuntimeException e) {
+            LOG.debug("Failed to start an election; waiting for the election timeout instead", e);
+        } finally {
+            isChecking.set(false);
+        }
+    }
+}
