@@ -40,12 +40,15 @@ final class ClusterNodeProcess {
     private final int port;
     private final Path config;
     private final List<String> commandPrefix;
+    private Path binary;
     private @Nullable Process process;
     private CompletableFuture<String> ready = new CompletableFuture<>();
 
     /// @param commandPrefix prepended to the `weir server` command, for example to run it in a
     ///   network namespace
-    ClusterNodeProcess(int id, String host, int port, Path config, List<String> commandPrefix) {
+    ClusterNodeProcess(
+            int id, String host, int port, Path config, List<String> commandPrefix, Path binary) {
+        this.binary = binary;
         this.id = id;
         this.host = host;
         this.port = port;
@@ -90,12 +93,18 @@ final class ClusterNodeProcess {
         return CliRunner.run(all.toArray(String[]::new)).assertSucceeded().lastLineAsJson();
     }
 
+    /// Makes the next [#start] use the binary of this build.
+    void upgradeBinary() {
+        binary = WeirBinary.FILE;
+    }
+
     /// Starts the process. Does not wait.
     void start() {
         // `--stop-with` stops the node if the test's JVM is killed.
         var self = String.valueOf(ProcessHandle.current().pid());
         var command =
                 CliRunner.builder("server", "--config", config.toString(), "--stop-with", self);
+        command.command().set(0, binary.toString());
         command.command().addAll(0, commandPrefix);
         try {
             var started = command.redirectError(Redirect.appendTo(log().toFile())).start();

@@ -47,6 +47,11 @@ final class ProcessCluster implements AutoCloseable {
         /// Returns additional lines for the node's configuration file.
         String extraConfig(int node);
 
+        /// Returns the binary that the nodes start with.
+        default Path binary() {
+            return WeirBinary.FILE;
+        }
+
         /// Returns the host name that other nodes use to connect to the node.
         default String peerName(int node) {
             return host(node);
@@ -128,6 +133,7 @@ final class ProcessCluster implements AutoCloseable {
     /// Formats and starts a broker that is not a voter, and waits until it is ready.
     ClusterNodeProcess addBroker(int id) {
         var node = writeConfig(id);
+        node.upgradeBinary();
         var bootstrap =
                 internalPorts.entrySet().stream()
                         .filter(entry -> entry.getKey() != id)
@@ -177,7 +183,14 @@ final class ProcessCluster implements AutoCloseable {
                     config,
                     "internal.advertised.address=" + name + ":" + internalPorts.get(id) + "\n");
         }
-        var node = new ClusterNodeProcess(id, host, port, config, environment.commandPrefix(id));
+        var node =
+                new ClusterNodeProcess(
+                        id,
+                        host,
+                        port,
+                        config,
+                        environment.commandPrefix(id),
+                        environment.binary());
         nodes.put(id, node);
         return node;
     }

@@ -122,6 +122,26 @@ final class VerifiableWorkload implements AutoCloseable {
         return load;
     }
 
+    /// Starts eight producers, a reader and two consumer groups, half of them with each protocol
+    /// and all with default settings. Returns once records are being acknowledged.
+    static VerifiableWorkload startWithBothProtocols(
+            ProcessCluster cluster, String topic, int partitions) {
+        var pace = new Pace(1, Duration.ofMillis(20), AwaitCondition.DEFAULT_TIMEOUT);
+        var load = new VerifiableWorkload(topic, partitions, cluster.connection(), pace);
+        var kafka = KafkaWorkloadClient.of(cluster.bootstrap());
+        var weir = WeirWorkloadClient.connect(cluster.connection(), Compression.NONE);
+        for (var client : List.of(kafka, weir)) {
+            for (var i = 0; i < 4; i++) {
+                load.addProducer(client);
+            }
+            load.addReader(client);
+        }
+        load.addMember(kafka, "kafka-group", Duration.ofDays(1));
+        load.addMember(weir, "weir-group", Duration.ofDays(1));
+        load.awaitMore(500);
+        return load;
+    }
+
     /// Starts a light workload that detects false health reports in a test that has its own
     /// clients. It writes and reads 20 records a second on a separate topic with one partition per
     /// node. [#close] asserts that health was never green during an outage.
@@ -241,6 +261,12 @@ final class VerifiableWorkload implements AutoCloseable {
     /// since the previous call.
     long takeLongestPartitionGapMs() {
         return recorder.takeLongestPartitionGapMs();
+    }
+
+    /// Returns the longest time from sending a record to its acknowledgement since the previous
+    /// call.
+    long takeLongestLatencyMs() {
+        return recorder.takeLongestLatencyMs();
     }
 
     /// Returns the violations that the [WorkloadHealthMonitor] has found so far.

@@ -55,6 +55,7 @@ final class WorkloadRecorder {
             outcome = new Outcome.Acknowledged(offset, nowNs);
             outages.acknowledged(partition.partition(), offset, nowNs);
             acknowledged.incrementAndGet();
+            longestLatencyNs.accumulateAndGet(nowNs - sentNs, Math::max);
             measureGap(longestGapNs, lastAckNs, nowNs);
             var last =
                     lastAckNsByPartition.computeIfAbsent(
@@ -84,6 +85,7 @@ final class WorkloadRecorder {
     private final AtomicLong longestGapNs = new AtomicLong();
     private final Map<Integer, AtomicLong> lastAckNsByPartition = new ConcurrentHashMap<>();
     private final AtomicLong longestPartitionGapNs = new AtomicLong();
+    private final AtomicLong longestLatencyNs = new AtomicLong();
 
     WorkloadRecorder(String topic) {
         this.topic = topic;
@@ -158,6 +160,10 @@ final class WorkloadRecorder {
 
     long takeLongestPartitionGapMs() {
         return TimeUnit.NANOSECONDS.toMillis(longestPartitionGapNs.getAndSet(0));
+    }
+
+    long takeLongestLatencyMs() {
+        return TimeUnit.NANOSECONDS.toMillis(longestLatencyNs.getAndSet(0));
     }
 
     ClientHistory history(Map<TopicPartition, List<StoredRecord>> stored) {

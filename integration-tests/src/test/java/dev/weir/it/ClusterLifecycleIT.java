@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.client.WeirClient;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.OptionalInt;
+
+/// Takes a cluster under load through the procedures of the operations guides: a rolling upgrade, a
+/// new node, a decommission and a replaced voter disk. No record may be lost or duplicated, and no
+/// client may see an error.
+///
+/// With `-Dupgrade.from=FILE`, the cluster starts with that earlier binary. The pauses are printed,
+/// but only checked against a limit that also holds on a busy machine.
+@Tag("long")
+class ClusterLifecycleIT {
+
+    private static final String TOPIC = "orders";
+    private static final int PARTITIONS = 8;
+    private static final long PAUSE_LIMIT_MS = 15_000;
+
+    @TempDir private Path directory;
+
+    @Test
+    @Timeout(600)
+    void clientsAreNotInterruptedByUpgradeScaleOutDecommissionAndVoterReplacement() {
+        var environment =
+                new ProcessCluster.LoopbackEnvironment() {
+                    @Override
+                    public Path binary() {
+                        return Path.of(
+                                System.getProperty("upgrade.from", WeirBinary.FILE.toString()));
+                    }
+                };
+        try (var cluster = ProcessCluster.start(directory, 3, environment);
+                var client = cluster.connect()) {
+            cluster.createTopic(client, TOPIC, PARTITIONS);
+            try (var load = VerifiableWorkload.startWithBothProtocols(cluster, TOPIC, PARTITIONS)) {
+                load.awaitMore(1_000);
+                load.takeLongestPartitionGapMs();
+                load.takeLongestLatencyMs();
+                step("rolling upgrade", load, () -> upgrade(cluster));
+                step("new node", load, () -> addNode(cluster, client));
+                step("decommission", load, () -> decommission(cluster, client));
+                step("voter replacement", load, () -> replaceVoter(cluster, client));
+                load.stopAndVerify();
+                System.out.println(load.acknowledged() + " acknowledged records");
+            }
+        }
+    }
+
+    private static void step(String name, VerifiableWorkload load, Runnable action) {
+        action.run();
+        load.awaitMore(200);
+        long pauseMs = load.takeLongestPartitionGapMs();
+        System.out.printf(
+                "%s: longest pause of a partition %d ms, longest latency %d ms%n",
+                name, pauseMs, load.takeLongestLatencyMs());
+        assertThat(pauseMs).as("longest pause during the " + name).isLessThan(PAUSE_LIMIT_MS);
+    }
+
+    private static void upgrade(ProcessCluster cluster) {
+        for (var node : cluster.nodes()) {
+            assertThat(node.terminate()).isZero();
+            node.upgradeBinary();
+            cluster.restart(node.id());
+            cluster.run("cluster", "health", "--wait").assertSucceeded();
+        }
+        cluster.run("cluster", "upgrade", "--finalize", "--yes").assertSucceeded();
+    }
+
+    private static void addNode(ProcessCluster cluster, WeirClient client) {
+        cluster.addBroker(4);
+        AwaitCondition.until(
+                "node 4 holds a quarter of the replicas",
+                Duration.ofMinutes(2),
+                () ->
+                        replicasOn(4, client) == PARTITIONS * 3 / 4
+                                && client.admin().reassignments().list().getReassignmentsCount()
+                                        == 0);
+        AwaitCondition.until(
+                "node 4 leads a partition",
+                () ->
+                        ProcessCluster.partitions(client, TOPIC).stream()
+                                .anyMatch(
+                                        partition -> partition.leader().equals(OptionalInt.of(4))));
+    }
+
+    private static void decommission(ProcessCluster cluster, WeirClient client) {
+        cluster.run("cluster", "decommission", "1").assertSucceeded();
+        assertThat(replicasOn(1, client)).isZero();
+
+        cluster.node(1).terminate();
+
+        AwaitCondition.until(
+                "node 1 is unregistered",
+                () ->
+                        client.admin().describeCluster().brokers().stream()
+                                .noneMatch(broker -> broker.nodeId() == 1));
+        cluster.run("cluster", "health", "--wait").assertSucceeded();
+    }
+
+    private static void replaceVoter(ProcessCluster cluster, WeirClient client) {
+        var node = cluster.node(2);
+        node.terminate();
+        try {
+            node.wipe();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        node.format("--cluster-id", cluster.clusterId());
+        node.start();
+        cluster.run("cluster", "replace-voter", "2").assertSucceeded();
+        node.awaitReady();
+        cluster.run("cluster", "health", "--wait").assertSucceeded();
+
+        // The new voters 2 and 4 must form the majority.
+        cluster.node(3).terminate();
+        cluster.awaitServing(client);
+        cluster.restart(3);
+        cluster.awaitInSync(client, TOPIC);
+    }
+
+    private static long replicasOn(int nodeId, WeirClient client) {
+        return ProcessCluster.partitions(client, TOPIC).stream()
+                .filter(partition -> partition.replicas().contains(nodeId))
+                .count();
+    }
+}
