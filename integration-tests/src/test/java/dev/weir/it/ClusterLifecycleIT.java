@@ -119,9 +119,8 @@ class ClusterLifecycleIT {
             throw new UncheckedIOException(e);
         }
         node.format("--cluster-id", cluster.clusterId());
-        node.start();
+        cluster.restart(2);
         cluster.run("cluster", "replace-voter", "2").assertSucceeded();
-        node.awaitReady();
         cluster.run("cluster", "health", "--wait").assertSucceeded();
 
         // The new voters 2 and 4 must form the majority.

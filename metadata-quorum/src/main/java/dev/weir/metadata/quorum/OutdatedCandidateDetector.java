@@ -45,7 +45,7 @@ final class OutdatedCandidateDetector {
             if (log.hasEntryAfter(candidateLastEntry) && log.startPreVoteIfLeaderless()) {
                 LOG.info(
                         "The candidate for quorum leader has a shorter log than this voter;"
-                            + " starting an election");
+                                + " starting an election");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
