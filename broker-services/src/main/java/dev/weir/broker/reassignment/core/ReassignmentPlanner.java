@@ -6,6 +6,7 @@ import dev.weir.metadata.controller.core.ReassignmentValidator;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.record.PartitionState;
 
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;
@@ -77,7 +78,7 @@ public final class ReassignmentPlanner {
     public static PlacementPlan balance(ClusterUsage usage) {
         var layout = new ReplicaLayout(usage);
         ReplicaBalancer.balance(layout);
-        var plan = PlanEvaluator.evaluate(usage, layout.changes());
+        var plan = PlanEvaluator.evaluate(usage, validChanges(usage, layout));
         return plan.withWarnings(PlanWarnings.ofBalance(usage, layout, plan));
     }
 
@@ -95,13 +96,7 @@ public final class ReassignmentPlanner {
             var preferred = partition.replicas().getFirst();
             for (var replica : partition.replicas()) {
                 if (replica.equals(leaving) || isLostTarget(usage, partition.state(), replica)) {
-                    layout.chooseNode(partition, replica)
-                            .filter(
-                                    next ->
-                                            !replica.isAssignable()
-                                                    || (next.isEligible()
-                                                            && next.hasSpaceFor(partition)))
-                            .ifPresent(next -> partition.replace(replica, next));
+                    replaceIfPossible(layout, partition, replica);
                 }
             }
             if (!partition.isOn(preferred)) {
@@ -109,15 +104,31 @@ public final class ReassignmentPlanner {
             }
         }
         layout.reviseChanges();
-        var changes = layout.changes();
-        // A leaving target for which there is no replacement makes the whole list invalid.
-        changes.entrySet()
-                .removeIf(
-                        entry ->
-                                ReassignmentValidator.validate(
-                                                usage.image(), entry.getKey(), entry.getValue())
-                                        .isPresent());
-        return PlanEvaluator.evaluate(usage, changes);
+        return PlanEvaluator.evaluate(usage, validChanges(usage, layout));
+    }
+
+    /// A node that is merely down is replaced only by one that can receive the replica now.
+    private static void replaceIfPossible(
+            ReplicaLayout layout, LayoutPartition partition, LayoutNode replica) {
+        boolean mustLeave = !replica.isAssignable();
+        layout.chooseNode(partition, replica)
+                .filter(next -> mustLeave || (next.isEligible() && next.hasSpaceFor(partition)))
+                .ifPresent(next -> partition.replace(replica, next));
+    }
+
+    /// Leaves out the targets for which the controller would reject the whole plan: those with a
+    /// leaving node that has no replacement, and those of an internal topic that still needs more
+    /// replicas.
+    private static SortedMap<TopicIdPartition, List<Integer>> validChanges(
+            ClusterUsage usage, ReplicaLayout layout) {
+        var valid = new TreeMap<TopicIdPartition, List<Integer>>();
+        for (var change : layout.changes().entrySet()) {
+            if (ReassignmentValidator.validate(usage.image(), change.getKey(), change.getValue())
+                    .isEmpty()) {
+                valid.put(change.getKey(), change.getValue());
+            }
+        }
+        return valid;
     }
 
     private static boolean isLostTarget(ClusterUsage usage, PartitionState state, LayoutNode node) {
@@ -137,17 +148,12 @@ public final class ReassignmentPlanner {
         // The first replica is already counted as this partition's leader.
         ToIntFunction<LayoutNode> own =
                 node -> node.equals(partition.replicas().getFirst()) ? 1 : 0;
-        partition.prefer(
-                partition.replicas().stream()
-                        .min(
-                                Comparator.comparing((LayoutNode node) -> !node.isEligible())
-                                        .thenComparingInt(
-                                                node ->
-                                                        node.leaders(partition.topic())
-                                                                - own.applyAsInt(node))
-                                        .thenComparingInt(
-                                                node -> node.leaders() - own.applyAsInt(node)))
-                        .orElseThrow());
+        var order =
+                Comparator.comparing((LayoutNode node) -> !node.isEligible())
+                        .thenComparingInt(
+                                node -> node.leaders(partition.topic()) - own.applyAsInt(node))
+                        .thenComparingInt(node -> node.leaders() - own.applyAsInt(node));
+        partition.prefer(Collections.min(partition.replicas(), order));
     }
 
     /// Large partitions are placed first, while the nodes still have the most space.

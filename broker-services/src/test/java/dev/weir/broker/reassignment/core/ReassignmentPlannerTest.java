@@ -66,6 +66,20 @@ class ReassignmentPlannerTest {
                         .toArray(String[]::new));
     }
 
+    /// The internal topic grows only when all three nodes are live.
+    @Test
+    void balanceLeavesOutAnInternalTopicThatStillNeedsMoreReplicas() {
+        var cluster =
+                ClusterModel.ofNodes(3)
+                        .topic("__consumer_offsets", MB, "1 1 1 1")
+                        .topic("t", MB, "1 1")
+                        .down(3, 0);
+
+        assertThat(balance(cluster).partitions())
+                .extracting(PlacementPlan.PartitionChange::topic)
+                .containsExactly("t");
+    }
+
     @Test
     void predictsBytesDurationAndDiskUse() {
         var cluster = ClusterModel.ofNodes(4).topic("t", 10 * GB, "123 412");
