@@ -108,17 +108,14 @@ record ReassignmentRunner(ClientCommand command, Admin admin, WaitOptions option
                                         each.getState()
                                                 == ReassignmentState.REASSIGNMENT_STATE_BLOCKED)
                         .findFirst();
-        return new ProgressPoller.Poll.Pending(
-                ReassignmentText.progress(list.getProgress())
-                        + blocked.map(
-                                        each ->
-                                                "; %s-%d waits for %s"
-                                                        .formatted(
-                                                                each.getTopic(),
-                                                                each.getPartition(),
-                                                                each.getWaitingFor()))
-                                .orElse(""),
-                blocked.isPresent());
+        var progress = ReassignmentText.progress(list.getProgress());
+        var obstacle = blocked.map(ReassignmentRunner::describeBlocked).orElse("");
+        return new ProgressPoller.Poll.Pending(progress + obstacle, blocked.isPresent());
+    }
+
+    private static String describeBlocked(Reassignment blocked) {
+        return "; %s-%d waits for %s"
+                .formatted(blocked.getTopic(), blocked.getPartition(), blocked.getWaitingFor());
     }
 
     /// A reassignment also leaves the list when another client cancels or replaces it.

@@ -6,6 +6,7 @@ import dev.weir.broker.reassignment.core.NodeUsage;
 import dev.weir.broker.status.OutageStartTracker;
 import dev.weir.metadata.image.ClusterImage;
 
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -28,19 +29,17 @@ public record ClusterUsageCollector(
         var topics = new HashSet<>(topicIds);
         image.topics().reassigning().forEach(id -> topics.add(id.topicId()));
         var reports = new ConcurrentHashMap<Integer, NodeUsage>();
-        var pending =
-                image.brokers().all().stream()
-                        .filter(broker -> !broker.isFenced())
-                        .map(
-                                broker ->
-                                        sources.apply(broker.nodeId())
-                                                .read(topics)
-                                                .thenAccept(
-                                                        report ->
-                                                                reports.put(
-                                                                        broker.nodeId(), report)))
-                        .toArray(CompletableFuture<?>[]::new);
-        return CompletableFuture.allOf(pending)
+        var pending = new ArrayList<CompletableFuture<?>>();
+        for (var broker : image.brokers().all()) {
+            int node = broker.nodeId();
+            if (!broker.isFenced()) {
+                pending.add(
+                        sources.apply(node)
+                                .read(topics)
+                                .thenAccept(usage -> reports.put(node, usage)));
+            }
+        }
+        return CompletableFuture.allOf(pending.toArray(CompletableFuture<?>[]::new))
                 .handleAsync(
                         (_, _) -> new ClusterUsage(image, reports, downForMs(image)), executor);
     }

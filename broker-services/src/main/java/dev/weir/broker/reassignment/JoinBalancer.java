@@ -7,6 +7,7 @@ import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.reassignment.core.ClusterUsage;
 import dev.weir.broker.reassignment.core.JoinBalancePolicy;
 import dev.weir.broker.reassignment.core.JoinBalancePolicy.Decision;
+import dev.weir.broker.reassignment.core.PlacementPlan;
 import dev.weir.broker.reassignment.core.ReassignmentPlanner;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.controller.core.ControllerCommand.MembershipChange;
@@ -14,6 +15,7 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.watch.ImageListener;
 
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -79,21 +81,15 @@ public final class JoinBalancer implements ImageListener {
         var _ =
                 CompletableFuture.completedFuture(metadata.image())
                         .thenComposeAsync(this::check, collector.executor())
-                        .whenComplete(
-                                (_, failure) -> {
-                                    if (failure != null) {
-                                        LOG.warn(
-                                                "The automatic balance failed and will be retried:"
-                                                    + " {}",
-                                                failure.getMessage());
-                                    }
-                                    isChecking.set(false);
-                                    scheduleIfNeeded(
-                                            metadata.image(),
-                                            failure == null
-                                                    ? CHECK_INTERVAL_MS
-                                                    : RETRY_INTERVAL_MS);
-                                });
+                        .whenComplete((_, failure) -> afterCheck(failure));
+    }
+
+    private void afterCheck(@Nullable Throwable failure) {
+        if (failure != null) {
+            LOG.warn("The automatic balance failed and will be retried: {}", failure.getMessage());
+        }
+        isChecking.set(false);
+        scheduleIfNeeded(metadata.image(), failure == null ? CHECK_INTERVAL_MS : RETRY_INTERVAL_MS);
     }
 
     private CompletionStage<Long> check(ClusterImage image) {
@@ -127,26 +123,24 @@ public final class JoinBalancer implements ImageListener {
         return commands.execute(plan, false)
                 .thenCompose(
                         offset -> {
-                            LOG.atInfo()
-                                    .addKeyValue("partitions", plan.partitions().size())
-                                    .addKeyValue("bytes", plan.totalBytes())
-                                    .log(
-                                            "Started the automatic balance for {}",
-                                            FindingText.nodes(nodes));
-                            plan.warnings()
-                                    .forEach(warning -> LOG.warn("Automatic balance: {}", warning));
+                            logStarted(nodes, plan);
                             return finishJoin(nodes, offset);
                         });
     }
 
+    private static void logStarted(List<Integer> nodes, PlacementPlan plan) {
+        LOG.atInfo()
+                .addKeyValue("partitions", plan.partitions().size())
+                .addKeyValue("bytes", plan.totalBytes())
+                .log("Started the automatic balance for {}", FindingText.nodes(nodes));
+        plan.warnings().forEach(warning -> LOG.warn("Automatic balance: {}", warning));
+    }
+
     private CompletionStage<Long> finishJoin(List<Integer> nodes, long offset) {
+        var change = MembershipChange.FINISH_JOIN;
         CompletionStage<Long> stage = CompletableFuture.completedStage(offset);
         for (int node : nodes) {
-            stage =
-                    stage.thenCompose(
-                            _ ->
-                                    commands.changeMembership(
-                                            node, MembershipChange.FINISH_JOIN, false));
+            stage = stage.thenCompose(_ -> commands.changeMembership(node, change, false));
         }
         return stage;
     }

@@ -2,6 +2,7 @@
 package dev.weir.broker.reassignment;
 
 import dev.weir.broker.reassignment.core.NodeUsage;
+import dev.weir.broker.reassignment.core.NodeUsage.Replica;
 import dev.weir.broker.status.DiskSpaceReader;
 import dev.weir.broker.status.core.NodeReport;
 import dev.weir.common.TopicIdPartition;
@@ -39,21 +40,11 @@ public final class LocalUsageSource implements NodeUsageSource {
 
     @Override
     public CompletableFuture<NodeUsage> read(Set<UUID> topicIds) {
-        var replicas = new ConcurrentHashMap<TopicIdPartition, NodeUsage.Replica>();
+        var replicas = new ConcurrentHashMap<TopicIdPartition, Replica>();
         var pending =
                 partitions.all().stream()
                         .filter(partition -> topicIds.contains(partition.id().topicId()))
-                        .map(
-                                partition ->
-                                        read(partition)
-                                                .thenAccept(
-                                                        found ->
-                                                                found.ifPresent(
-                                                                        replica ->
-                                                                                replicas.put(
-                                                                                        partition
-                                                                                                .id(),
-                                                                                        replica))))
+                        .map(partition -> readInto(replicas, partition))
                         .toArray(CompletableFuture<?>[]::new);
         return CompletableFuture.allOf(pending)
                 .handle((_, _) -> true)
@@ -64,25 +55,27 @@ public final class LocalUsageSource implements NodeUsageSource {
                                 new NodeUsage(disks(directories), new HashMap<>(replicas)));
     }
 
-    private static CompletableFuture<Optional<NodeUsage.Replica>> read(Partition partition) {
+    private static CompletableFuture<Void> readInto(
+            Map<TopicIdPartition, Replica> replicas, Partition partition) {
+        return read(partition)
+                .thenAccept(
+                        found -> found.ifPresent(replica -> replicas.put(partition.id(), replica)));
+    }
+
+    private static CompletableFuture<Optional<Replica>> read(Partition partition) {
         var status = partition.status();
+        boolean isFull = status.isDiskFull();
         if (!partition.isUnopened()
                 && status.offlineReason().isEmpty()
                 && status.logEndOffset() == 0) {
             // This avoids opening logs that have never been used.
-            return CompletableFuture.completedFuture(
-                    Optional.of(new NodeUsage.Replica(0, 0, status.isDiskFull())));
+            return CompletableFuture.completedFuture(Optional.of(new Replica(0, 0, isFull)));
         }
-        return partition
-                .usage()
-                .thenApply(
-                        found ->
-                                found.map(
-                                        usage ->
-                                                new NodeUsage.Replica(
-                                                        usage.sizeBytes(),
-                                                        usage.bytesPerSecond(),
-                                                        status.isDiskFull())));
+        var usage = partition.usage();
+        return usage.thenApply(
+                found ->
+                        found.map(
+                                log -> new Replica(log.sizeBytes(), log.bytesPerSecond(), isFull)));
     }
 
     private List<NodeUsage.Disk> disks(List<NodeReport.Directory> directories) {

@@ -32,33 +32,29 @@ final class CopyTraffic {
     /// Adds the copies that lead to `target`.
     void add(TopicIdPartition id, List<Integer> target) {
         var state = usage.state(id);
-        var configs = usage.image().configs();
+
         for (int node : target) {
             if (state.originalReplicas().contains(node) || state.isr().contains(node)) {
                 continue;
             }
             long bytes = usage.missingBytes(id, node);
             long rate = state.replicas().contains(node) ? 0 : usage.writtenBytesPerSecond(id);
-            incoming.computeIfAbsent(
-                            node,
-                            _ ->
-                                    new Flow(
-                                            CatchUpThrottleConfig.incomingBytesPerSecond(
-                                                    configs, node)))
-                    .add(bytes, rate);
-            source(state)
-                    .ifPresent(
-                            source ->
-                                    outgoing.computeIfAbsent(
-                                                    source,
-                                                    _ ->
-                                                            new Flow(
-                                                                    CatchUpThrottleConfig
-                                                                            .outgoingBytesPerSecond(
-                                                                                    configs,
-                                                                                    source)))
-                                            .add(bytes, rate));
+            incoming.computeIfAbsent(node, this::newIncomingFlow).add(bytes, rate);
+            var source = source(state);
+            if (source.isPresent()) {
+                outgoing.computeIfAbsent(source.getAsInt(), this::newOutgoingFlow).add(bytes, rate);
+            }
         }
+    }
+
+    private Flow newIncomingFlow(int nodeId) {
+        return new Flow(
+                CatchUpThrottleConfig.incomingBytesPerSecond(usage.image().configs(), nodeId));
+    }
+
+    private Flow newOutgoingFlow(int nodeId) {
+        return new Flow(
+                CatchUpThrottleConfig.outgoingBytesPerSecond(usage.image().configs(), nodeId));
     }
 
     /// Returns the node that leads during the copy. A leaving node hands over its leaderships

@@ -72,12 +72,7 @@ public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingM
         }
         var entries =
                 stages.entrySet().stream()
-                        .map(
-                                each ->
-                                        entry(
-                                                usage,
-                                                each.getKey(),
-                                                condition(usage, each.getKey(), each.getValue())))
+                        .map(each -> entry(usage, each.getKey(), each.getValue()))
                         .sorted(
                                 Comparator.comparing(Entry::state)
                                         .thenComparing(Entry::topic)
@@ -99,7 +94,8 @@ public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingM
         return partitions.stream().mapToLong(Entry::copiedBytes).sum();
     }
 
-    private static Entry entry(ClusterUsage usage, TopicIdPartition id, Condition condition) {
+    private static Entry entry(ClusterUsage usage, TopicIdPartition id, ReassignmentStage stage) {
+        var condition = condition(usage, id, stage);
         var state = usage.state(id);
         var added =
                 state.targetReplicas().stream()
@@ -131,24 +127,24 @@ public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingM
                     new Condition(State.BLOCKED, ReassignmentText.unavailableNode(usage, nodeId));
             case ReassignmentStage.CatchingUp(var nodes) -> catchingUp(usage, id, nodes);
             case ReassignmentStage.TooFewInSync(int inSync, int required) ->
-                    new Condition(
-                            State.BLOCKED,
-                            state.targetReplicas().stream()
-                                            .filter(
-                                                    node ->
-                                                            !usage.isActive(node)
-                                                                    || !state.isr().contains(node))
-                                            .findFirst()
-                                            .map(
-                                                    node ->
-                                                            ReassignmentText.unavailableNode(
-                                                                    usage, node))
-                                            .orElse("an unavailable replica")
-                                    + " (target replicas in sync: %d of %d required)"
-                                            .formatted(inSync, required));
+                    tooFewInSync(usage, state, inSync, required);
             case ReassignmentStage.Ready() ->
                     new Condition(State.COPYING, "the controller to complete the reassignment");
         };
+    }
+
+    private static Condition tooFewInSync(
+            ClusterUsage usage, PartitionState state, int inSync, int required) {
+        var unavailable =
+                state.targetReplicas().stream()
+                        .filter(node -> !usage.isActive(node) || !state.isr().contains(node))
+                        .findFirst()
+                        .map(node -> ReassignmentText.unavailableNode(usage, node))
+                        .orElse("an unavailable replica");
+        return new Condition(
+                State.BLOCKED,
+                "%s (target replicas in sync: %d of %d required)"
+                        .formatted(unavailable, inSync, required));
     }
 
     private static Condition catchingUp(

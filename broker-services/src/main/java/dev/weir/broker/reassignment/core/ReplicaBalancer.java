@@ -166,22 +166,18 @@ final class ReplicaBalancer {
                 Math.max(0, from.bytes() - to.bytes())
                         / Math.max(2, from.replicas() - to.replicas());
         boolean needsLeader = from.leaders() > to.leaders() + 1;
+        var order =
+                Comparator.<LayoutPartition>comparingInt(
+                                each -> Boolean.compare(each.isNewOn(to), each.isNewOn(from)))
+                        .thenComparingLong(each -> Math.abs(each.sizeBytes() - idealBytes))
+                        .thenComparing(
+                                each -> each.replicas().getFirst().equals(from) != needsLeader);
         var best =
                 scanner.findBest(
                         partition ->
                                 from.replicas(partition.topic()) > to.replicas(partition.topic())
                                         && partition.canReplace(from, to),
-                        Comparator.comparingInt(
-                                        (LayoutPartition partition) ->
-                                                Boolean.compare(
-                                                        partition.isNewOn(to),
-                                                        partition.isNewOn(from)))
-                                .thenComparingLong(
-                                        partition -> Math.abs(partition.sizeBytes() - idealBytes))
-                                .thenComparing(
-                                        partition ->
-                                                partition.replicas().getFirst().equals(from)
-                                                        != needsLeader));
+                        order);
         best.ifPresent(partition -> partition.replace(from, to));
         return best.isPresent();
     }

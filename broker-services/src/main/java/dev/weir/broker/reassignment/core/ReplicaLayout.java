@@ -117,25 +117,20 @@ final class ReplicaLayout {
         var eligible = eligibleNodes();
         for (var partition : partitions) {
             for (var from : partition.isChanged() ? partition.replicas() : List.<LayoutNode>of()) {
-                boolean isFollower = !from.equals(partition.replicas().getFirst());
+                int topic = partition.topic();
                 eligible.stream()
-                        .filter(
-                                to ->
-                                        from.replicas(partition.topic())
-                                                > to.replicas(partition.topic()) + 1)
-                        .filter(
-                                to ->
-                                        partition.isNewOn(from)
-                                                || (isFollower
-                                                        && partition
-                                                                .state()
-                                                                .isr()
-                                                                .contains(to.id())))
+                        .filter(to -> from.replicas(topic) > to.replicas(topic) + 1)
+                        .filter(to -> copiesNoMore(partition, from, to))
                         .filter(to -> partition.canReplace(from, to))
-                        .min(Comparator.comparingInt(to -> to.replicas(partition.topic())))
+                        .min(Comparator.comparingInt(to -> to.replicas(topic)))
                         .ifPresent(to -> partition.replace(from, to));
             }
         }
+    }
+
+    private static boolean copiesNoMore(LayoutPartition partition, LayoutNode from, LayoutNode to) {
+        boolean isFollower = !from.equals(partition.replicas().getFirst());
+        return partition.isNewOn(from) || (isFollower && partition.state().isr().contains(to.id()));
     }
 
     /// Returns the planned replicas of the partitions that have changed.

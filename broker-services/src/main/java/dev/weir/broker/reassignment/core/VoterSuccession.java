@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.reassignment.core;
 
+import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.BrokersImage;
 
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 
 /// Chooses the voters of the metadata quorum that remain after a decommission. Stateless.
@@ -23,38 +26,32 @@ public final class VoterSuccession {
         var target = new TreeSet<>(voters);
         target.removeIf(node -> brokers.membership(node).isLeaving());
         while (target.size() < voters.size()) {
-            var racks =
-                    target.stream()
-                            .flatMap(
-                                    node ->
-                                            brokers
-                                                    .broker(node)
-                                                    .flatMap(broker -> broker.registration().rack())
-                                                    .stream())
-                            .toList();
-            var successor =
-                    brokers.assignable().stream()
-                            .filter(
-                                    broker ->
-                                            !broker.isFenced()
-                                                    && !broker.isShuttingDown()
-                                                    && !target.contains(broker.nodeId()))
-                            .min(
-                                    Comparator.comparingInt(
-                                            broker ->
-                                                    broker.registration()
-                                                            .rack()
-                                                            .map(
-                                                                    rack ->
-                                                                            Collections.frequency(
-                                                                                    racks, rack))
-                                                            .orElse(0)));
+            var successor = findSuccessor(brokers, target);
             if (successor.isEmpty()) {
                 break;
             }
             target.add(successor.get().nodeId());
         }
         return List.copyOf(target);
+    }
+
+    private static Optional<BrokerState> findSuccessor(BrokersImage brokers, Set<Integer> voters) {
+        var racks =
+                voters.stream()
+                        .flatMap(node -> brokers.broker(node).stream())
+                        .flatMap(broker -> broker.registration().rack().stream())
+                        .toList();
+        return brokers.assignable().stream()
+                .filter(broker -> !broker.isFenced() && !broker.isShuttingDown())
+                .filter(broker -> !voters.contains(broker.nodeId()))
+                .min(Comparator.comparingInt(broker -> votersInRack(broker, racks)));
+    }
+
+    private static int votersInRack(BrokerState broker, List<String> voterRacks) {
+        return broker.registration()
+                .rack()
+                .map(rack -> Collections.frequency(voterRacks, rack))
+                .orElse(0);
     }
 
     /// Returns a warning if the quorum shrinks.

@@ -43,30 +43,22 @@ public final class ReassignmentValidator {
         var state = found.get();
         var partition = name + "-" + id.partition();
         if (target.isEmpty()) {
+            var prefix = "cannot cancel the reassignment of " + partition + ": ";
             return findCancelProblem(image, name, state)
                     .flatMap(
                             problem ->
-                                    rejection(
-                                            Code.INVALID_REPLICA_ASSIGNMENT,
-                                            "cannot cancel the reassignment of "
-                                                    + partition
-                                                    + ": "
-                                                    + problem));
+                                    rejection(Code.INVALID_REPLICA_ASSIGNMENT, prefix + problem));
         }
-        return FeatureGate.require(
-                        image, FeatureLevelSet.REASSIGNMENT_LEVEL, "partition reassignment")
-                .or(
-                        () ->
-                                findReplicaProblem(image.brokers(), target, state.replicas())
-                                        .or(() -> findInternalTopicProblem(image, name, target))
-                                        .flatMap(
-                                                problem ->
-                                                        rejection(
-                                                                Code.INVALID_REPLICA_ASSIGNMENT,
-                                                                "cannot reassign "
-                                                                        + partition
-                                                                        + ": "
-                                                                        + problem)));
+        var unsupported =
+                FeatureGate.require(
+                        image, FeatureLevelSet.REASSIGNMENT_LEVEL, "partition reassignment");
+        if (unsupported.isPresent()) {
+            return unsupported;
+        }
+        var prefix = "cannot reassign " + partition + ": ";
+        return findReplicaProblem(image.brokers(), target, state.replicas())
+                .or(() -> findInternalTopicProblem(image, name, target))
+                .flatMap(problem -> rejection(Code.INVALID_REPLICA_ASSIGNMENT, prefix + problem));
     }
 
     /// Returns the cause and remedy if `replicas` is not a valid list of replicas.
@@ -119,23 +111,16 @@ public final class ReassignmentValidator {
             return Optional.empty();
         }
         var original = state.originalReplicas();
-        var dependsOnAdded =
+        var addedMayHaveRecords =
                 state.addedReplicas().stream()
-                                .anyMatch(
-                                        node ->
-                                                ReassignmentScheduler.mayHaveCommittedRecords(
-                                                        state, node))
-                        && original.stream()
-                                .noneMatch(
-                                        node ->
-                                                state.isr().contains(node)
-                                                        && image.brokers()
-                                                                .broker(node)
-                                                                .filter(
-                                                                        broker ->
-                                                                                !broker.isFenced())
-                                                                .isPresent());
-        return dependsOnAdded
+                        .anyMatch(
+                                node -> ReassignmentScheduler.mayHaveCommittedRecords(state, node));
+        var hasLiveOriginal =
+                original.stream()
+                        .filter(state.isr()::contains)
+                        .flatMap(node -> image.brokers().broker(node).stream())
+                        .anyMatch(broker -> !broker.isFenced());
+        return addedMayHaveRecords && !hasLiveOriginal
                 ? Optional.of(
                         "none of its original replicas "
                                 + original
