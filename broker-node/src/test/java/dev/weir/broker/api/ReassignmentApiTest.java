@@ -3,6 +3,7 @@ package dev.weir.broker.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import dev.weir.api.v1.DecommissionNodeRequest;
@@ -42,6 +43,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -137,6 +139,18 @@ class ReassignmentApiTest {
                         ClientException.Rejected.class,
                         e -> assertThat(e.reason()).isEqualTo(reason.name()))
                 .hasMessageContaining(message);
+    }
+
+    private static List<Integer> voters() {
+        return admin.describeQuorum().voters().stream()
+                .map(QuorumDescription.Voter::nodeId)
+                .toList();
+    }
+
+    private static boolean contains(List<ReplicaUsage> replicas, ReplicaUsage replica) {
+        return replicas.stream()
+                .filter(each -> each.partition() == replica.partition())
+                .anyMatch(each -> each.nodeId() == replica.nodeId());
     }
 
     private static boolean isComplete(DecommissionNodeResponse response) {
@@ -321,28 +335,13 @@ class ReassignmentApiTest {
         cluster.awaitMetadataSync();
         long copiedBytes =
                 admin.describeReplicas(TOPIC).stream()
-                        .filter(
-                                replica ->
-                                        before.stream()
-                                                .noneMatch(
-                                                        old ->
-                                                                old.partition()
-                                                                                == replica
-                                                                                        .partition()
-                                                                        && old.nodeId()
-                                                                                == replica
-                                                                                        .nodeId()))
+                        .filter(replica -> !contains(before, replica))
                         .mapToLong(ReplicaUsage::sizeBytes)
                         .sum();
         assertThat(planned.getPlan().getTotalBytes())
                 .isPositive()
                 .isCloseTo(copiedBytes, withinPercentage(10));
-        await(
-                () ->
-                        admin.describeQuorum().voters().stream()
-                                .map(QuorumDescription.Voter::nodeId)
-                                .toList(),
-                List.of(2, 3, 4)::equals);
+        await(ReassignmentApiTest::voters, List.of(2, 3, 4)::equals);
     }
 
     @Test
@@ -398,10 +397,24 @@ class ReassignmentApiTest {
                 () -> reassignments.cancel(List.of(partition)),
                 ErrorReason.INVALID_REPLICA_ASSIGNMENT,
                 "none of its original replicas [6] is live and in sync");
-        assertThat(reassignments.cancelAll().getWarningsList())
-                .singleElement()
-                .asString()
-                .contains("moving-0");
+        var response = reassignments.cancelAll();
+        assertThat(response.getSkippedPartitions()).isOne();
+        assertThat(response.getWarningsList()).singleElement().asString().contains("moving-0");
         assertThat(partitions("moving").getFirst().leader()).hasValue(2);
+    }
+
+    @Test
+    @Order(11)
+    void decommissionReplacesAVoterThatWasUnregisteredMeanwhile() {
+        admin.deleteTopic("moving");
+        admin.alterConfigs(new ConfigResource.Broker(7), Map.of(), List.of(THROTTLE));
+        reassignments.decommission(4, false);
+        awaitCompletion();
+        cluster.stop(4);
+        await(() -> catchThrowable(() -> admin.removeBroker(4)), Objects::isNull);
+
+        await(() -> reassignments.decommission(4, false), ReassignmentApiTest::isComplete);
+
+        await(ReassignmentApiTest::voters, List.of(2, 3, 7)::equals);
     }
 }

@@ -115,6 +115,10 @@ final class VoterChangeOperation {
         }
     }
 
+    List<Integer> currentNodeIds() {
+        return VoterStepPlanner.nodeIds(current.voters());
+    }
+
     /// Changes the voters to `nodeIds`.
     VoterChangeResult alter(SortedSet<Integer> nodeIds) {
         nodeIds.forEach(this::requireKnown);

@@ -48,6 +48,13 @@ public final class VoterChangeService {
         return metadata.status().voters().stream().map(voter -> voter.nodeId()).sorted().toList();
     }
 
+    /// Returns the node ids of the voters that the quorum leader has committed, ascending. Fails if
+    /// there is no leader, or if a voter change does not end in time.
+    public CompletionStage<List<Integer>> committedVoters(RequestContext caller) {
+        access.requireCluster(caller, Operation.ALTER);
+        return run(0, caller, VoterChangeOperation::currentNodeIds);
+    }
+
     /// Makes exactly the nodes in `target` the voters.
     ///
     /// @param target the node ids of running brokers, in any order
@@ -89,10 +96,8 @@ public final class VoterChangeService {
         return run(validateOnly ? 0 : ALL_STEPS, caller, operation -> operation.replace(nodeId));
     }
 
-    private CompletionStage<VoterChangeResult> run(
-            int maxSteps,
-            RequestContext caller,
-            Function<VoterChangeOperation, VoterChangeResult> change) {
+    private <T> CompletionStage<T> run(
+            int maxSteps, RequestContext caller, Function<VoterChangeOperation, T> change) {
         if (!calls.tryAcquire()) {
             throw new ApiException(
                     ApiError.of(

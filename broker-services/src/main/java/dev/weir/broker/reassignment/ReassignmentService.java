@@ -27,6 +27,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -54,8 +55,13 @@ public final class ReassignmentService {
     /// A plan, and the metadata offset at which it was stored or validated.
     public record Planned(PlacementPlan plan, long metadataOffset) {}
 
-    /// The number of cancelled reassignments, and the reasons why others were not cancelled.
-    public record Cancelled(int partitions, List<String> warnings, long metadataOffset) {}
+    /// The result of a cancel.
+    ///
+    /// @param partitions the number of cancelled reassignments
+    /// @param skippedPartitions the number of reassignments that cannot be cancelled
+    /// @param warnings the reasons for those, and the decommissions that are still in progress
+    public record Cancelled(
+            int partitions, int skippedPartitions, List<String> warnings, long metadataOffset) {}
 
     /// A partition with an unfinished reassignment.
     public record Ongoing(String topic, int partition, PartitionState state) {}
@@ -88,21 +94,20 @@ public final class ReassignmentService {
             throw new ApiException(ApiError.badField("partitions", "must not be empty"));
         }
         return commands.latestImage()
-                .thenCompose(
-                        image -> {
-                            var valid =
-                                    validateAll(
-                                            targets, new TargetValidator(image, access, caller));
-                            return collector
-                                    .collect(image, topicIds(valid))
-                                    .thenCompose(
-                                            usage ->
-                                                    executeWhole(
-                                                            ReassignmentPlanner.reassign(
-                                                                    usage, valid),
-                                                            validateOnly,
-                                                            commands));
-                        });
+                .thenCompose(image -> planReassignment(image, targets, caller))
+                .thenCompose(plan -> executeIfAllFit(plan, validateOnly, commands));
+    }
+
+    private CompletionStage<PlacementPlan> planReassignment(
+            ClusterImage image, List<Target> targets, RequestContext caller) {
+        return plan(image, validateAll(targets, new TargetValidator(image, access, caller)));
+    }
+
+    private CompletionStage<PlacementPlan> plan(
+            ClusterImage image, SortedMap<TopicIdPartition, List<Integer>> targets) {
+        return collector
+                .collect(image, topicIds(targets))
+                .thenApply(usage -> ReassignmentPlanner.reassign(usage, targets));
     }
 
     private static SortedMap<TopicIdPartition, List<Integer>> validateAll(
@@ -110,21 +115,17 @@ public final class ReassignmentService {
         var valid = new TreeMap<TopicIdPartition, List<Integer>>();
         for (var target : targets) {
             if (target.replicas().isEmpty()) {
+                var message =
+                        "the target replicas of partition %d are empty; name at least one node"
+                                .formatted(target.partition().number());
                 throw new ApiException(
-                        ApiError.of(
-                                ErrorReason.INVALID_REPLICA_ASSIGNMENT,
-                                "the target replicas of partition "
-                                        + target.partition().number()
-                                        + " are empty; name at least one node"));
+                        ApiError.of(ErrorReason.INVALID_REPLICA_ASSIGNMENT, message));
             }
             var id = validator.validate(target.partition(), target.replicas());
             if (valid.put(id, List.copyOf(target.replicas())) != null) {
-                throw new ApiException(
-                        ApiError.badField(
-                                "partitions",
-                                "lists "
-                                        + validator.name(id)
-                                        + " twice; give each partition one target"));
+                var problem =
+                        "lists " + validator.name(id) + " twice; give each partition one target";
+                throw new ApiException(ApiError.badField("partitions", problem));
             }
         }
         return valid;
@@ -143,40 +144,48 @@ public final class ReassignmentService {
             RequestContext caller) {
         var commands = authorize(caller);
         return commands.latestImageAtAnyLevel()
+                .thenApply(image -> new TargetValidator(image, access, caller))
                 .thenCompose(
-                        image -> {
-                            var validator = new TargetValidator(image, access, caller);
-                            var errors = new HashMap<RequestedPartition, ApiError>();
-                            var requested = new HashMap<TopicIdPartition, RequestedPartition>();
-                            var valid = new TreeMap<TopicIdPartition, List<Integer>>();
-                            targets.forEach(
-                                    (partition, target) -> {
-                                        try {
-                                            var id = validator.validate(partition, target);
-                                            if (!allowReplicationFactorChange
-                                                    && !target.isEmpty()) {
-                                                requireSameReplicationFactor(validator, id, target);
-                                            }
-                                            requested.put(id, partition);
-                                            valid.put(id, target);
-                                        } catch (ApiException e) {
-                                            errors.put(partition, e.error());
-                                        }
-                                    });
-                            return findWithoutSpace(image, valid)
-                                    .thenCompose(
-                                            withoutSpace -> {
-                                                withoutSpace.forEach(
-                                                        (id, shortage) ->
-                                                                errors.put(
-                                                                        requested.get(id),
-                                                                        TargetValidator.lackOfSpace(
-                                                                                shortage)));
-                                                valid.keySet().removeAll(withoutSpace.keySet());
-                                                return commands.store(valid, false);
-                                            })
-                                    .thenApply(_ -> errors);
-                        });
+                        validator ->
+                                alterEach(
+                                        targets,
+                                        allowReplicationFactorChange,
+                                        validator,
+                                        commands));
+    }
+
+    private CompletionStage<Map<RequestedPartition, ApiError>> alterEach(
+            Map<RequestedPartition, List<Integer>> targets,
+            boolean allowReplicationFactorChange,
+            TargetValidator validator,
+            ReassignmentCommands commands) {
+        var errors = new HashMap<RequestedPartition, ApiError>();
+        var requested = new HashMap<TopicIdPartition, RequestedPartition>();
+        var valid = new TreeMap<TopicIdPartition, List<Integer>>();
+        for (var entry : targets.entrySet()) {
+            var target = entry.getValue();
+            try {
+                var id = validator.validate(entry.getKey(), target);
+                if (!allowReplicationFactorChange && !target.isEmpty()) {
+                    requireSameReplicationFactor(validator, id, target);
+                }
+                requested.put(id, entry.getKey());
+                valid.put(id, target);
+            } catch (ApiException e) {
+                errors.put(entry.getKey(), e.error());
+            }
+        }
+        return findWithoutSpace(validator.image(), valid)
+                .thenCompose(
+                        shortages -> {
+                            for (var shortage : shortages.entrySet()) {
+                                var error = TargetValidator.lackOfSpace(shortage.getValue());
+                                errors.put(requested.get(shortage.getKey()), error);
+                                valid.remove(shortage.getKey());
+                            }
+                            return commands.store(valid, false);
+                        })
+                .thenApply(_ -> errors);
     }
 
     private static void requireSameReplicationFactor(
@@ -197,12 +206,7 @@ public final class ReassignmentService {
         started.values().removeIf(List::isEmpty);
         return started.isEmpty()
                 ? CompletableFuture.completedStage(new TreeMap<>())
-                : collector
-                        .collect(image, topicIds(started))
-                        .thenApply(
-                                usage ->
-                                        ReassignmentPlanner.reassign(usage, started)
-                                                .withoutSpace());
+                : plan(image, started).thenApply(PlacementPlan::withoutSpace);
     }
 
     /// Adds or removes replicas of all partitions of a topic.
@@ -213,23 +217,20 @@ public final class ReassignmentService {
             RequestContext caller) {
         var commands = authorize(caller);
         return commands.latestImage()
-                .thenCompose(
-                        image -> {
-                            var topic = access.resolveTopic(image, key, caller, Operation.ALTER);
-                            requireReplicationFactor(image, replicationFactor);
-                            return collector
-                                    .collectAll(image)
-                                    .thenCompose(
-                                            usage ->
-                                                    executeWhole(
-                                                            ReassignmentPlanner
-                                                                    .changeReplicationFactor(
-                                                                            usage,
-                                                                            topic.topicId(),
-                                                                            replicationFactor),
-                                                            validateOnly,
-                                                            commands));
-                        });
+                .thenCompose(image -> planReplicationFactor(image, key, replicationFactor, caller))
+                .thenCompose(plan -> executeIfAllFit(plan, validateOnly, commands));
+    }
+
+    private CompletionStage<PlacementPlan> planReplicationFactor(
+            ClusterImage image, RequestedTopic key, int factor, RequestContext caller) {
+        var topicId = access.resolveTopic(image, key, caller, Operation.ALTER).topicId();
+        requireReplicationFactor(image, factor);
+        return collector
+                .collectAll(image)
+                .thenApply(
+                        usage ->
+                                ReassignmentPlanner.changeReplicationFactor(
+                                        usage, topicId, factor));
     }
 
     private static void requireReplicationFactor(ClusterImage image, int replicationFactor) {
@@ -252,15 +253,11 @@ public final class ReassignmentService {
         var commands = authorize(caller);
         return commands.latestImage()
                 .thenCompose(collector::collectAll)
-                .thenCompose(
-                        usage ->
-                                execute(
-                                        ReassignmentPlanner.balance(usage),
-                                        validateOnly,
-                                        commands));
+                .thenApply(ReassignmentPlanner::balance)
+                .thenCompose(plan -> execute(plan, validateOnly, commands));
     }
 
-    private static CompletionStage<Planned> executeWhole(
+    private static CompletionStage<Planned> executeIfAllFit(
             PlacementPlan plan, boolean validateOnly, ReassignmentCommands commands) {
         TargetValidator.requireSpace(plan);
         return execute(plan, validateOnly, commands);
@@ -279,18 +276,17 @@ public final class ReassignmentService {
         var commands = authorize(caller);
         return commands.latestImage()
                 .thenCompose(
-                        image -> {
-                            var validator = new TargetValidator(image, access, caller);
-                            return cancel(
-                                    image,
-                                    partitions.stream()
-                                            .map(
-                                                    partition ->
-                                                            validator.validate(
-                                                                    partition, List.of()))
-                                            .toList(),
-                                    commands);
-                        });
+                        image ->
+                                cancel(
+                                        image,
+                                        validateCancels(image, partitions, caller),
+                                        commands));
+    }
+
+    private List<TopicIdPartition> validateCancels(
+            ClusterImage image, List<RequestedPartition> partitions, RequestContext caller) {
+        var validator = new TargetValidator(image, access, caller);
+        return partitions.stream().map(each -> validator.validate(each, List.of())).toList();
     }
 
     /// Cancels all reassignments that can be cancelled.
@@ -321,25 +317,25 @@ public final class ReassignmentService {
                     (problems.size() - warnings.size())
                             + " more reassignments cannot be cancelled");
         }
-        cancels.keySet().stream()
-                .flatMap(
-                        id ->
-                                image
-                                        .topics()
-                                        .partition(id)
-                                        .orElseThrow()
-                                        .originalReplicas()
-                                        .stream())
+        for (int node : leavingOriginalReplicas(image, cancels.keySet())) {
+            warnings.add(
+                    "node %d is still being decommissioned; run 'weir cluster decommission %d --cancel' to keep it"
+                            .formatted(node, node));
+        }
+        return commands.store(cancels, false)
+                .thenApply(
+                        offset -> new Cancelled(cancels.size(), problems.size(), warnings, offset));
+    }
+
+    private static List<Integer> leavingOriginalReplicas(
+            ClusterImage image, Collection<TopicIdPartition> partitions) {
+        return partitions.stream()
+                .map(id -> image.topics().partition(id).orElseThrow())
+                .flatMap(state -> state.originalReplicas().stream())
                 .distinct()
                 .sorted()
                 .filter(node -> image.brokers().membership(node).isLeaving())
-                .forEach(
-                        node ->
-                                warnings.add(
-                                        "node %d is still being decommissioned; run 'weir cluster decommission %d --cancel' to keep it"
-                                                .formatted(node, node)));
-        return commands.store(cancels, false)
-                .thenApply(offset -> new Cancelled(cancels.size(), warnings, offset));
+                .toList();
     }
 
     /// Returns the unfinished reassignments with their progress. Contacts other nodes only if there
@@ -349,32 +345,11 @@ public final class ReassignmentService {
     public CompletionStage<Listing> list(Optional<RequestedTopic> topic, RequestContext caller) {
         access.requireCluster(caller, Operation.DESCRIBE);
         var image = metadata.image();
-        var topicId =
-                topic.map(
-                        key ->
-                                access.resolveTopic(image, key, caller, Operation.DESCRIBE)
-                                        .topicId());
-        var selected =
-                image.topics().reassigning().stream()
-                        .filter(
-                                id ->
-                                        topicId.map(id.topicId()::equals)
-                                                .orElseGet(
-                                                        () ->
-                                                                access.mayDescribeTopic(
-                                                                        caller,
-                                                                        image.topics()
-                                                                                .topic(id.topicId())
-                                                                                .orElseThrow()
-                                                                                .name())))
-                        .collect(Collectors.toSet());
+        var selected = selectReassigning(image, topic, caller);
         var report =
                 selected.isEmpty()
                         ? CompletableFuture.completedFuture(ReassignmentReport.EMPTY)
-                        : collector
-                                .collect(image, List.of())
-                                .thenApply(
-                                        usage -> ReassignmentReport.of(usage, selected::contains));
+                        : report(image, selected);
         return report.thenApply(
                 found ->
                         new Listing(
@@ -382,6 +357,29 @@ public final class ReassignmentService {
                                 changingNodes(image),
                                 CatchUpThrottleConfig.clusterBytesPerSecond(image.configs()),
                                 image.offset()));
+    }
+
+    private Set<TopicIdPartition> selectReassigning(
+            ClusterImage image, Optional<RequestedTopic> topic, RequestContext caller) {
+        var all = image.topics().reassigning().stream();
+        if (topic.isPresent()) {
+            var topicId =
+                    access.resolveTopic(image, topic.get(), caller, Operation.DESCRIBE).topicId();
+            return all.filter(id -> id.topicId().equals(topicId)).collect(Collectors.toSet());
+        }
+        return all.filter(id -> access.mayDescribeTopic(caller, topicName(image, id)))
+                .collect(Collectors.toSet());
+    }
+
+    private CompletableFuture<ReassignmentReport> report(
+            ClusterImage image, Set<TopicIdPartition> selected) {
+        return collector
+                .collect(image, List.of())
+                .thenApply(usage -> ReassignmentReport.of(usage, selected::contains));
+    }
+
+    private static String topicName(ClusterImage image, TopicIdPartition id) {
+        return image.topics().topic(id.topicId()).orElseThrow().name();
     }
 
     private static List<ChangingNode> changingNodes(ClusterImage image) {

@@ -23,12 +23,15 @@ import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.reassignment.DecommissionService;
 import dev.weir.broker.reassignment.ReassignmentService;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedPartition;
 import dev.weir.broker.security.RequestedTopic;
 
 import io.grpc.stub.StreamObserver;
 
+import java.util.ArrayList;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 
 /// Implements the `weir.v1.ReassignmentService` gRPC API with [ReassignmentService] and
 /// [DecommissionService]. Thread-safe.
@@ -51,61 +54,56 @@ public final class ReassignmentGrpcHandler
     public void reassignPartitions(
             ReassignPartitionsRequest request,
             StreamObserver<ReassignPartitionsResponse> observer) {
-        calls.execute(
-                observer,
-                caller -> {
-                    var targets =
-                            request.getPartitionsList().stream()
-                                    .map(
-                                            each ->
-                                                    new ReassignmentService.Target(
-                                                            partition(
-                                                                    each.getTopic(),
-                                                                    each.getPartition()),
-                                                            each.getTargetReplicasList()))
-                                    .toList();
-                    return reassignments
-                            .reassign(targets, request.getValidateOnly(), caller)
-                            .thenApply(
-                                    planned ->
-                                            ReassignPartitionsResponse.newBuilder()
-                                                    .setPlan(
-                                                            ReassignmentMessages.plan(
-                                                                    planned.plan()))
-                                                    .setMetadataOffset(planned.metadataOffset())
-                                                    .build());
-                });
+        calls.execute(observer, caller -> reassign(request, caller));
+    }
+
+    private CompletionStage<ReassignPartitionsResponse> reassign(
+            ReassignPartitionsRequest request, RequestContext caller) {
+        var targets = new ArrayList<ReassignmentService.Target>();
+        for (var each : request.getPartitionsList()) {
+            var partition = partition(each.getTopic(), each.getPartition());
+            targets.add(new ReassignmentService.Target(partition, each.getTargetReplicasList()));
+        }
+        var result = reassignments.reassign(targets, request.getValidateOnly(), caller);
+        return result.thenApply(
+                planned ->
+                        ReassignPartitionsResponse.newBuilder()
+                                .setPlan(ReassignmentMessages.plan(planned.plan()))
+                                .setMetadataOffset(planned.metadataOffset())
+                                .build());
     }
 
     @Override
     public void cancelReassignments(
             CancelReassignmentsRequest request,
             StreamObserver<CancelReassignmentsResponse> observer) {
-        calls.execute(
-                observer,
-                caller -> {
-                    var partitions =
-                            request.getPartitionsList().stream()
-                                    .map(each -> partition(each.getTopic(), each.getPartition()))
-                                    .toList();
-                    if (request.getAll() != partitions.isEmpty()) {
-                        throw new ApiException(
-                                ApiError.badField(
-                                        "partitions",
-                                        "must be empty if 'all' is set, and not empty otherwise"));
-                    }
-                    var result =
-                            request.getAll()
-                                    ? reassignments.cancelAll(caller)
-                                    : reassignments.cancel(partitions, caller);
-                    return result.thenApply(
-                            cancelled ->
-                                    CancelReassignmentsResponse.newBuilder()
-                                            .setCancelledPartitions(cancelled.partitions())
-                                            .addAllWarnings(cancelled.warnings())
-                                            .setMetadataOffset(cancelled.metadataOffset())
-                                            .build());
-                });
+        calls.execute(observer, caller -> cancel(request, caller));
+    }
+
+    private CompletionStage<CancelReassignmentsResponse> cancel(
+            CancelReassignmentsRequest request, RequestContext caller) {
+        var partitions =
+                request.getPartitionsList().stream()
+                        .map(each -> partition(each.getTopic(), each.getPartition()))
+                        .toList();
+        if (request.getAll() != partitions.isEmpty()) {
+            throw new ApiException(
+                    ApiError.badField(
+                            "partitions",
+                            "must be empty if 'all' is set, and not empty otherwise"));
+        }
+        var result =
+                request.getAll()
+                        ? reassignments.cancelAll(caller)
+                        : reassignments.cancel(partitions, caller);
+        return result.thenApply(
+                cancelled ->
+                        CancelReassignmentsResponse.newBuilder()
+                                .setCancelledPartitions(cancelled.partitions())
+                                .setSkippedPartitions(cancelled.skippedPartitions())
+                                .addAllWarnings(cancelled.warnings())
+                                .setMetadataOffset(cancelled.metadataOffset())
+                                .build());
     }
 
     @Override
@@ -125,38 +123,40 @@ public final class ReassignmentGrpcHandler
     public void changeReplicationFactor(
             ChangeReplicationFactorRequest request,
             StreamObserver<ChangeReplicationFactorResponse> observer) {
-        calls.execute(
-                observer,
-                caller -> {
-                    var result =
-                            reassignments.changeReplicationFactor(
-                                    TopicRefs.key(request.getTopic()),
-                                    request.getReplicationFactor(),
-                                    request.getValidateOnly(),
-                                    caller);
-                    return result.thenApply(
-                            planned ->
-                                    ChangeReplicationFactorResponse.newBuilder()
-                                            .setPlan(ReassignmentMessages.plan(planned.plan()))
-                                            .setMetadataOffset(planned.metadataOffset())
-                                            .build());
-                });
+        calls.execute(observer, caller -> changeFactor(request, caller));
+    }
+
+    private CompletionStage<ChangeReplicationFactorResponse> changeFactor(
+            ChangeReplicationFactorRequest request, RequestContext caller) {
+        var result =
+                reassignments.changeReplicationFactor(
+                        TopicRefs.key(request.getTopic()),
+                        request.getReplicationFactor(),
+                        request.getValidateOnly(),
+                        caller);
+        return result.thenApply(
+                planned ->
+                        ChangeReplicationFactorResponse.newBuilder()
+                                .setPlan(ReassignmentMessages.plan(planned.plan()))
+                                .setMetadataOffset(planned.metadataOffset())
+                                .build());
     }
 
     @Override
     public void balanceCluster(
             BalanceClusterRequest request, StreamObserver<BalanceClusterResponse> observer) {
-        calls.execute(
-                observer,
-                caller -> {
-                    var result = reassignments.balance(request.getValidateOnly(), caller);
-                    return result.thenApply(
-                            planned ->
-                                    BalanceClusterResponse.newBuilder()
-                                            .setPlan(ReassignmentMessages.plan(planned.plan()))
-                                            .setMetadataOffset(planned.metadataOffset())
-                                            .build());
-                });
+        calls.execute(observer, caller -> balance(request, caller));
+    }
+
+    private CompletionStage<BalanceClusterResponse> balance(
+            BalanceClusterRequest request, RequestContext caller) {
+        var result = reassignments.balance(request.getValidateOnly(), caller);
+        return result.thenApply(
+                planned ->
+                        BalanceClusterResponse.newBuilder()
+                                .setPlan(ReassignmentMessages.plan(planned.plan()))
+                                .setMetadataOffset(planned.metadataOffset())
+                                .build());
     }
 
     @Override
@@ -178,17 +178,18 @@ public final class ReassignmentGrpcHandler
     public void cancelDecommission(
             CancelDecommissionRequest request,
             StreamObserver<CancelDecommissionResponse> observer) {
-        calls.execute(
-                observer,
-                caller -> {
-                    var result = decommissions.cancel(request.getNodeId(), caller);
-                    return result.thenApply(
-                            cancelled ->
-                                    CancelDecommissionResponse.newBuilder()
-                                            .setCancelledPartitions(cancelled.partitions())
-                                            .setMetadataOffset(cancelled.metadataOffset())
-                                            .build());
-                });
+        calls.execute(observer, caller -> cancel(request, caller));
+    }
+
+    private CompletionStage<CancelDecommissionResponse> cancel(
+            CancelDecommissionRequest request, RequestContext caller) {
+        var result = decommissions.cancel(request.getNodeId(), caller);
+        return result.thenApply(
+                cancelled ->
+                        CancelDecommissionResponse.newBuilder()
+                                .setCancelledPartitions(cancelled.partitions())
+                                .setMetadataOffset(cancelled.metadataOffset())
+                                .build());
     }
 
     private static RequestedPartition partition(TopicRef topic, int number) {
