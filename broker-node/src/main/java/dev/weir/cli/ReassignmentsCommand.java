@@ -108,7 +108,7 @@ final class ReassignmentsCommand extends ClientCommand {
                         ? admin.reassignments().cancelAll()
                         : admin.reassignments().cancel(selected.keySet());
         response.getWarningsList().forEach(warning -> err().println("warning: " + warning));
-        if (wait.isWaiting() && response.getWarningsCount() == 0) {
+        if (wait.isWaiting() && response.getSkippedPartitions() == 0) {
             new ReassignmentRunner(this, admin, wait).await(scope);
         }
         out().println(
@@ -117,7 +117,7 @@ final class ReassignmentsCommand extends ClientCommand {
                                 : "cancelled the reassignment of "
                                         + FindingText.partitions(
                                                 response.getCancelledPartitions()));
-        if (response.getWarningsCount() > 0) {
+        if (response.getSkippedPartitions() > 0) {
             throw new CommandFailedException(
                     "some reassignments were not cancelled: 'weir cluster reassignments' lists"
                             + " them");

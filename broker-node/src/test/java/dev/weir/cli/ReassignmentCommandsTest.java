@@ -185,6 +185,8 @@ class ReassignmentCommandsTest {
         assertRefused("cluster decommission 4 --timeout 1", "node 3", "run the command again");
         assertThat(run("cluster describe").succeeded()).contains("serving, decommissioning");
 
+        assertThat(run("cluster reassignments --cancel stuck").succeeded()).contains("1 partition");
+
         var cancelled = resumeDecommissionOn(1);
         run("cluster decommission 4 --cancel").succeeded();
         assertThat(cancelled.exitCode().join()).isOne();
