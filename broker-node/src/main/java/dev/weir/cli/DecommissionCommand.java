@@ -163,13 +163,10 @@ final class DecommissionCommand extends ClientCommand {
                     "--cancel and --dry-run are mutually exclusive: omit one");
         }
         var response = admin.reassignments().cancelDecommission(nodeId);
-        out().println(
-                        isJsonOutput()
-                                ? ProtoJsonConverter.of(response)
-                                : "node %d stays in the cluster; cancelled the reassignment of %s"
-                                        .formatted(
-                                                nodeId,
-                                                FindingText.partitions(
-                                                        response.getCancelledPartitions())));
+        var text =
+                "node %d stays in the cluster; cancelled the reassignment of %s"
+                        .formatted(
+                                nodeId, FindingText.partitions(response.getCancelledPartitions()));
+        out().println(isJsonOutput() ? ProtoJsonConverter.of(response) : text);
     }
 }

@@ -173,13 +173,13 @@ final class ReassignmentsCommand extends ClientCommand {
             }
             table.print(out());
             long throttle = list.getThrottleBytesPerSecond();
-            out().println(
-                            ReassignmentText.progress(list.getProgress())
-                                    + (throttle > 0 && throttle < Long.MAX_VALUE
-                                            ? "; throttle "
-                                                    + ConfigUnit.BYTES_PER_SECOND.format(throttle)
-                                                    + "/s per node"
-                                            : ""));
+            var limit =
+                    throttle > 0 && throttle < Long.MAX_VALUE
+                            ? "; throttle "
+                                    + ConfigUnit.BYTES_PER_SECOND.format(throttle)
+                                    + "/s per node"
+                            : "";
+            out().println(ReassignmentText.progress(list.getProgress()) + limit);
         }
         for (var node : list.getNodesList()) {
             out().printf(

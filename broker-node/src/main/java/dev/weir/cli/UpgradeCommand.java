@@ -147,18 +147,7 @@ final class UpgradeCommand extends ClientCommand {
                 print(status);
                 return;
             }
-            var cause =
-                    !node.isSafeToStop()
-                            ? "node %d cannot be restarted: %s"
-                                    .formatted(node.id(), node.stopReason())
-                            : node.stopRisk()
-                                    .map(
-                                            risk ->
-                                                    "while node %d restarts, one more failure would stop %s"
-                                                            .formatted(node.id(), risk))
-                                    .orElse(
-                                            "the node that responded is too old to evaluate"
-                                                    + " --strict");
+            var cause = describeMissingSpare(node);
             if (isReady || System.nanoTime() - endNs >= 0) {
                 print(status);
                 throw new CommandFailedException(
@@ -172,6 +161,17 @@ final class UpgradeCommand extends ClientCommand {
             waiting = Optional.of(new WaitReasonPrinter.Cause(cause, cause));
             TimeUnit.MILLISECONDS.sleep(POLL_MS);
         }
+    }
+
+    private static String describeMissingSpare(UpgradeStatus.Node node) {
+        if (!node.isSafeToStop()) {
+            return "node %d cannot be restarted: %s".formatted(node.id(), node.stopReason());
+        }
+        if (node.stopRisk().isEmpty()) {
+            return "the node that responded is too old to evaluate --strict";
+        }
+        return "while node %d restarts, one more failure would stop %s"
+                .formatted(node.id(), node.stopRisk().get());
     }
 
     private void print(UpgradeStatus status) {

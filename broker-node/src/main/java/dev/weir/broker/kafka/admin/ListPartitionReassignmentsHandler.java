@@ -47,17 +47,16 @@ final class ListPartitionReassignmentsHandler
     private ListPartitionReassignmentsResponseData list(
             ListPartitionReassignmentsRequestData request, KafkaCall call) {
         var byTopic = new TreeMap<String, OngoingTopicReassignment>();
-        reassignments.ongoing(call.caller()).stream()
-                .filter(selection(request))
-                .forEach(
-                        ongoing ->
-                                byTopic.computeIfAbsent(
-                                                ongoing.topic(),
-                                                name ->
-                                                        new OngoingTopicReassignment()
-                                                                .setName(name))
-                                        .partitions()
-                                        .add(describe(ongoing.partition(), ongoing.state())));
+        var isSelected = selection(request);
+        for (var ongoing : reassignments.ongoing(call.caller())) {
+            if (isSelected.test(ongoing)) {
+                var topic =
+                        byTopic.computeIfAbsent(
+                                ongoing.topic(),
+                                name -> new OngoingTopicReassignment().setName(name));
+                topic.partitions().add(describe(ongoing.partition(), ongoing.state()));
+            }
+        }
         return new ListPartitionReassignmentsResponseData()
                 .setErrorMessage(null)
                 .setTopics(List.copyOf(byTopic.values()));

@@ -85,17 +85,11 @@ final class ReassignmentChangeSummary {
         var changes = new ArrayList<Change>();
         for (var record : entry.batch().records()) {
             if (record instanceof ReplicasChanged(var topicId, int partition, var after)) {
-                entry.before()
-                        .topics()
-                        .topic(topicId)
-                        .ifPresent(
-                                topic ->
-                                        changes.add(
-                                                new Change(
-                                                        topic,
-                                                        partition,
-                                                        topic.partitions().get(partition),
-                                                        after)));
+                var topic = entry.before().topics().topic(topicId);
+                if (topic.isPresent()) {
+                    var before = topic.get().partitions().get(partition);
+                    changes.add(new Change(topic.get(), partition, before, after));
+                }
             }
         }
         return changes;

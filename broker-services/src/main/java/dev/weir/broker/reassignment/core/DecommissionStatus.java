@@ -3,6 +3,7 @@ package dev.weir.broker.reassignment.core;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.PartitionState;
 
 import java.util.List;
 import java.util.Optional;
@@ -115,6 +116,11 @@ public record DecommissionStatus(
         return assigned;
     }
 
+    private static boolean dependsOnlyOn(PartitionState state, int nodeId) {
+        return state.leader().isEmpty()
+                && ReassignmentReport.completeReplicas(state).equals(List.of(nodeId));
+    }
+
     private static Optional<String> findObstacle(
             ClusterUsage usage,
             int nodeId,
@@ -122,14 +128,7 @@ public record DecommissionStatus(
             PlacementPlan plan,
             ReassignmentReport progress) {
         var onlyCopies =
-                assigned.stream()
-                        .filter(
-                                id ->
-                                        usage.state(id).leader().isEmpty()
-                                                && ReassignmentReport.completeReplicas(
-                                                                usage.state(id))
-                                                        .equals(List.of(nodeId)))
-                        .toList();
+                assigned.stream().filter(id -> dependsOnlyOn(usage.state(id), nodeId)).toList();
         if (!onlyCopies.isEmpty()) {
             return Optional.of(
                     "%s and has the only complete copy of %s; start the node, or give up the data (docs/guides/scaling.md)"

@@ -3,6 +3,7 @@ package dev.weir.broker.reassignment.core;
 
 import dev.weir.metadata.config.ReassignmentConfig;
 import dev.weir.metadata.controller.core.ReassignmentStage;
+import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerMembership;
@@ -39,14 +40,9 @@ public final class JoinBalancePolicy {
         }
         return brokers.memberships().keySet().stream()
                 .filter(node -> brokers.membership(node) == BrokerMembership.JOINING)
-                .filter(
-                        node ->
-                                brokers.broker(node)
-                                        .filter(
-                                                broker ->
-                                                        !broker.isFenced()
-                                                                && !broker.isShuttingDown())
-                                        .isPresent())
+                .flatMap(node -> brokers.broker(node).stream())
+                .filter(broker -> !broker.isFenced() && !broker.isShuttingDown())
+                .map(BrokerState::nodeId)
                 .toList();
     }
 

@@ -86,10 +86,8 @@ final class ReplicaBalancer {
             }
             var to =
                     nodes.stream()
-                            .filter(
-                                    node ->
-                                            partition.canReplace(from, node)
-                                                    && partition.rackGain(from, node) > 0)
+                            .filter(node -> partition.canReplace(from, node))
+                            .filter(node -> partition.rackGain(from, node) > 0)
                             .min(
                                     Comparator.comparingInt(partition::rackNeighbors)
                                             .thenComparing(byLoad))

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.ToIntFunction;
 
 /// The planner's working copy of the assignment of replicas to nodes. It starts from each
 /// partition's final replicas, so reassignments in progress count as complete.
@@ -95,16 +96,16 @@ final class ReplicaLayout {
     ///
     /// @param replaced the replica that the new one replaces, if any
     Optional<LayoutNode> chooseNode(LayoutPartition partition, @Nullable LayoutNode replaced) {
+        ToIntFunction<LayoutNode> rackCost =
+                replaced == null
+                        ? partition::rackNeighbors
+                        : node -> -partition.rackGain(replaced, node);
         return nodes().stream()
                 .filter(node -> node.isAssignable() && !partition.isOn(node))
                 .min(
                         Comparator.comparing((LayoutNode node) -> !node.isEligible())
                                 .thenComparing(node -> !node.hasSpaceFor(partition))
-                                .thenComparingInt(
-                                        node ->
-                                                replaced == null
-                                                        ? partition.rackNeighbors(node)
-                                                        : -partition.rackGain(replaced, node))
+                                .thenComparingInt(rackCost)
                                 .thenComparing(partition::isNewOn)
                                 .thenComparingInt(node -> node.replicas(partition.topic()))
                                 .thenComparingInt(LayoutNode::replicas)

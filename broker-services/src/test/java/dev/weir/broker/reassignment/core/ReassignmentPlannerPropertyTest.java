@@ -109,24 +109,12 @@ class ReassignmentPlannerPropertyTest {
                                             .partitions())
                             .isEmpty();
                     long allRacks = racks(cluster, cluster.image().brokers().byId().keySet());
-                    cluster.image()
-                            .topics()
-                            .all()
-                            .forEach(
-                                    topic ->
-                                            topic.partitions()
-                                                    .forEach(
-                                                            state ->
-                                                                    assertThat(
-                                                                                    racks(
-                                                                                            cluster,
-                                                                                            state
-                                                                                                    .replicas()))
-                                                                            .isEqualTo(
-                                                                                    Math.min(
-                                                                                            allRacks,
-                                                                                            state.replicas()
-                                                                                                    .size()))));
+                    for (var topic : cluster.image().topics().all()) {
+                        for (var state : topic.partitions()) {
+                            long expected = Math.min(allRacks, state.replicas().size());
+                            assertThat(racks(cluster, state.replicas())).isEqualTo(expected);
+                        }
+                    }
                 });
     }
 
@@ -141,19 +129,14 @@ class ReassignmentPlannerPropertyTest {
                     assertThat(spread(plan.nodes().stream().mapToInt(NodeChange::replicasAfter)))
                             .isLessThanOrEqualTo(1);
                     for (var topic : cluster.complete(plan).image().topics().all()) {
+                        var replicas =
+                                topic.partitions().stream()
+                                        .flatMap(state -> state.replicas().stream())
+                                        .toList();
                         var counts =
                                 plan.nodes().stream()
-                                        .mapToInt(
-                                                node ->
-                                                        (int)
-                                                                topic.partitions().stream()
-                                                                        .filter(
-                                                                                state ->
-                                                                                        state.replicas()
-                                                                                                .contains(
-                                                                                                        node
-                                                                                                                .nodeId()))
-                                                                        .count());
+                                        .map(NodeChange::nodeId)
+                                        .mapToInt(id -> Collections.frequency(replicas, id));
                         assertThat(spread(counts)).isLessThanOrEqualTo(1);
                     }
                 });
@@ -166,14 +149,9 @@ class ReassignmentPlannerPropertyTest {
                     var cluster =
                             randomCluster(random, random.nextInt(4))
                                     .config("replica.reassignment.min.free.bytes", 100 * MB);
-                    cluster.image()
-                            .brokers()
-                            .byId()
-                            .keySet()
-                            .forEach(
-                                    node ->
-                                            cluster.freeBytes(
-                                                    node, (100 + random.nextInt(3_000)) * MB));
+                    for (int node : cluster.image().brokers().byId().keySet()) {
+                        cluster.freeBytes(node, (100 + random.nextInt(3_000)) * MB);
+                    }
 
                     var plan = ReassignmentPlanner.balance(cluster.usage());
 
@@ -206,19 +184,11 @@ class ReassignmentPlannerPropertyTest {
     @Test
     @Timeout(30)
     void balancesTenThousandPartitionsOntoNewNodes() {
-        var cluster =
-                ClusterModel.ofNodes(6)
-                        .topic(
-                                "t",
-                                MB,
-                                IntStream.range(0, 10_000)
-                                        .mapToObj(
-                                                i ->
-                                                        List.of(
-                                                                1 + i % 3,
-                                                                1 + (i + 1) % 3,
-                                                                1 + (i + 2) % 3))
-                                        .toList());
+        var replicas =
+                IntStream.range(0, 10_000)
+                        .mapToObj(i -> List.of(1 + i % 3, 1 + (i + 1) % 3, 1 + (i + 2) % 3))
+                        .toList();
+        var cluster = ClusterModel.ofNodes(6).topic("t", MB, replicas);
 
         var plan = ReassignmentPlanner.balance(cluster.usage());
 
