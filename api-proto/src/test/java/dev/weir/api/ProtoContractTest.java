@@ -17,6 +17,7 @@ import dev.weir.api.v1.Fetch;
 import dev.weir.api.v1.Group;
 import dev.weir.api.v1.Metadata;
 import dev.weir.api.v1.Produce;
+import dev.weir.api.v1.ReassignmentOuterClass;
 
 import org.junit.jupiter.api.Test;
 
@@ -51,7 +52,8 @@ class ProtoContractTest {
                     Metadata.getDescriptor(),
                     Admin.getDescriptor(),
                     Group.getDescriptor(),
-                    Explain.getDescriptor());
+                    Explain.getDescriptor(),
+                    ReassignmentOuterClass.getDescriptor());
 
     private static final List<FileDescriptor> INTERNAL_FILES =
             List.of(ReplicationProto.getDescriptor());
