@@ -58,14 +58,19 @@ public final class DecommissionService {
     ///
     /// @param validateOnly whether to return the plan and the current stage without a change
     /// @param resumeOnly whether to leave a node unchanged that is not being decommissioned
-public CompletionStage<DecommissionStatus> advance(int nodeId, boolean validateOnly, boolean resumeOnly, RequestContext caller) {
+    public CompletionStage<DecommissionStatus> advance(
+            int nodeId, boolean validateOnly, boolean resumeOnly, RequestContext caller) {
         var commands = authorize(nodeId, caller);
-        return commands.latestImage().thenCompose(image -> {
-boolean isLeaving = image.brokers().membership(nodeId).isLeaving();
-boolean isPreview = validateOnly || (resumeOnly && !isLeaving);
-var operation = new DecommissionOperation(nodeId, isPreview, caller, commands, collector, voters);
-return operation.advance(image);
-});
+        return commands.latestImage()
+                .thenCompose(
+                        image -> {
+                            boolean isLeaving = image.brokers().membership(nodeId).isLeaving();
+                            boolean isPreview = validateOnly || (resumeOnly && !isLeaving);
+                            var operation =
+                                    new DecommissionOperation(
+                                            nodeId, isPreview, caller, commands, collector, voters);
+                            return operation.advance(image);
+                        });
     }
 
     /// Makes a leaving node a normal node again, and cancels the reassignments that remove its
