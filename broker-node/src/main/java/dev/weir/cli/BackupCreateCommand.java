@@ -35,7 +35,8 @@ final class BackupCreateCommand extends ClientCommand {
             names = "--prune",
             description =
                     "Remove the former versions of the selected topics, which the backup keeps when"
-                            + " a topic is deleted or diverges.")
+                        + " a topic is deleted or diverges. A version that becomes former in this"
+                        + " run is kept.")
     private boolean prunes;
 
     @Override

@@ -17,6 +17,7 @@ final class BackupOptions {
 
     @Option(
             names = "--topic",
+            converter = TopicPatternConverter.class,
             paramLabel = "NAME",
             description =
                     "Include only the matching topics; * matches any characters. May be repeated."
@@ -25,6 +26,7 @@ final class BackupOptions {
 
     @Option(
             names = "--exclude",
+            converter = TopicPatternConverter.class,
             paramLabel = "NAME",
             description = "Skip the matching topics. May be repeated.")
     private List<String> excluded = List.of();

@@ -67,6 +67,7 @@ final class MigrateCommand extends ClientCommand {
 
     @Option(
             names = "--topic",
+            converter = TopicPatternConverter.class,
             paramLabel = "NAME",
             description =
                     "Copy only the matching topics; * matches any characters. May be repeated."
@@ -75,6 +76,7 @@ final class MigrateCommand extends ClientCommand {
 
     @Option(
             names = "--exclude",
+            converter = TopicPatternConverter.class,
             paramLabel = "NAME",
             description = "Do not copy the matching topics. May be repeated.")
     private List<String> excluded = List.of();

@@ -206,7 +206,11 @@ public final class BackupDirectory implements AutoCloseable {
                 AtomicFile.syncDirectory(root.resolve(SEGMENTS));
                 AtomicFile.syncDirectory(root);
             }
-            AtomicFile.write(root.resolve(name), ManifestCodec.encode(manifest));
+            AtomicFile.write(
+                    root.resolve(name),
+                    ManifestCodec.encode(manifest),
+                    PosixFilePermissions.asFileAttribute(
+                            PosixFilePermissions.fromString("rw-------")));
         } catch (QuorumException.Io e) {
             throw BackupException.cannotWrite(
                     root.resolve(name), Objects.requireNonNullElse(e.getCause(), e));

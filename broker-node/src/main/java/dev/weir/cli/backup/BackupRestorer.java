@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /// One run of `weir backup restore`, which writes a backup into a cluster.
 ///
@@ -127,6 +128,8 @@ public final class BackupRestorer {
                 if (!e.reason().equals("TOPIC_EXISTS")) {
                     throw e;
                 }
+                requireCreatedByRestore(topic);
+                return;
             }
         }
         int newPartitions = admin.partitionsFor(name).size() < partitions ? partitions : 0;
@@ -135,6 +138,19 @@ public final class BackupRestorer {
                         name,
                         new TopicChange(newPartitions, topic.temporaryConfigs(), List.of()),
                         false);
+    }
+
+    private void requireCreatedByRestore(RestorePlan.Topic topic) {
+        var name = topic.backup().name();
+        var overrides =
+                admin.describeConfigs(new ConfigResource.Topic(name)).stream()
+                        .filter(each -> each.source().equals("topic"))
+                        .collect(Collectors.toMap(ConfigValue::name, ConfigValue::value));
+        if (!topic.isPrepared(admin.partitionsFor(name).size(), overrides)) {
+            throw new BackupException(
+                    "another client created topic %s during the restore: stop that client and delete the topic, or skip it with --exclude %s"
+                            .formatted(name, topic.backup().label()));
+        }
     }
 
     /// Runs a step for all partitions of topics that exist in the cluster.

@@ -48,6 +48,18 @@ public record RestorePlan(List<Topic> topics, Map<String, Map<String, String>> g
         /// keeps its offsets.
         Map<String, String> temporaryConfigs() {
             var temporary = new TreeMap<>(configs);
+            temporary.putAll(restoreOverrides());
+            return temporary;
+        }
+
+        /// Returns whether an existing topic looks as if the restore had created it.
+        boolean isPrepared(int partitions, Map<String, String> overrides) {
+            return partitions == backup().partitions().size()
+                    && overrides.entrySet().containsAll(restoreOverrides().entrySet());
+        }
+
+        private Map<String, String> restoreOverrides() {
+            var temporary = new TreeMap<String, String>();
             temporary.put(ConfigKeys.CLEANUP_POLICY.name(), ConfigKeys.DELETE);
             temporary.put(ConfigKeys.RETENTION_MS.name(), "-1");
             temporary.put(ConfigKeys.RETENTION_BYTES.name(), "-1");

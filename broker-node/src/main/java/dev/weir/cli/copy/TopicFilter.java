@@ -3,6 +3,7 @@ package dev.weir.cli.copy;
 
 import java.nio.file.FileSystems;
 import java.nio.file.Path;
+import java.nio.file.PathMatcher;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -30,15 +31,26 @@ public record TopicFilter(List<String> included, List<String> excluded)
                 .findFirst();
     }
 
-    private static boolean matches(String pattern, String topic) {
+    /// Returns `pattern` if it is well-formed.
+    ///
+    /// @throws IllegalArgumentException otherwise
+    public static String requireValid(String pattern) {
         try {
-            return FileSystems.getDefault()
-                    .getPathMatcher("glob:" + pattern)
-                    .matches(Path.of(topic));
-        } catch (PatternSyntaxException _) {
-            // Topic names contain no brackets or backslashes, so a malformed pattern names no
-            // topic.
-            return false;
+            var _ = matcher(pattern);
+            return pattern;
+        } catch (PatternSyntaxException e) {
+            throw new IllegalArgumentException(
+                    "'%s' is not a valid pattern (%s): use a topic name, in which * matches any characters"
+                            .formatted(pattern, e.getDescription()),
+                    e);
         }
+    }
+
+    private static boolean matches(String pattern, String topic) {
+        return matcher(pattern).matches(Path.of(topic));
+    }
+
+    private static PathMatcher matcher(String pattern) {
+        return FileSystems.getDefault().getPathMatcher("glob:" + pattern);
     }
 }

@@ -232,6 +232,8 @@ class BackupDirectoryTest {
 
         assertThat(Files.getPosixFilePermissions(root.resolve("segments")))
                 .isEqualTo(PosixFilePermissions.fromString("rwx------"));
+        assertThat(Files.getPosixFilePermissions(root.resolve("backup.manifest")))
+                .isEqualTo(PosixFilePermissions.fromString("rw-------"));
     }
 
     @Test

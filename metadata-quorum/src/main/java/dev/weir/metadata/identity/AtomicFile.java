@@ -10,6 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
+import java.util.Set;
 
 /// Replaces files atomically: after a crash, a file has either its old or its new contents.
 public final class AtomicFile {
@@ -19,17 +21,20 @@ public final class AtomicFile {
     /// Replaces `file` with `content` by writing and fsyncing a temporary file, renaming it, and
     /// fsyncing the directory. The change is durable on return.
     ///
+    /// @param attributes the attributes with which the new file is created, such as its permissions
     /// @throws QuorumException.Io if a step fails; the file keeps its old contents unless only the
     ///   final fsync failed
-    public static void write(Path file, byte[] content) {
+    public static void write(Path file, byte[] content, FileAttribute<?>... attributes) {
         var temporary = file.resolveSibling(file.getFileName() + ".tmp");
         try {
             try (var channel =
                     FileChannel.open(
                             temporary,
-                            StandardOpenOption.CREATE,
-                            StandardOpenOption.TRUNCATE_EXISTING,
-                            StandardOpenOption.WRITE)) {
+                            Set.of(
+                                    StandardOpenOption.CREATE,
+                                    StandardOpenOption.TRUNCATE_EXISTING,
+                                    StandardOpenOption.WRITE),
+                            attributes)) {
                 var buffer = ByteBuffer.wrap(content);
                 while (buffer.hasRemaining()) {
                     channel.write(buffer);

@@ -72,7 +72,8 @@ public record BackupManifest(
     ///
     /// @param result the topics that the run copied
     /// @param isSelected whether the run covered a topic name
-    /// @param prunes whether to drop the former versions of the selected topics
+    /// @param prunes whether to drop the versions of the selected topics that were already former
+    ///   before the run
     public BackupManifest updatedBy(
             BackupManifest result, Predicate<String> isSelected, boolean prunes) {
         var copied = result.latestById();
@@ -81,7 +82,7 @@ public record BackupManifest(
             var next = copied.get(old.id());
             if (!isSelected.test(old.name())) {
                 all.add(old);
-            } else if (!prunes && (next == null || !old.isContinuedBy(next))) {
+            } else if (!(prunes && old.isFormer()) && (next == null || !old.isContinuedBy(next))) {
                 all.add(old.asFormer());
             }
         }

@@ -64,6 +64,7 @@ class BackupManifestTest {
                         "recreated@1",
                         "recreated",
                         "unselected");
+        assertThat(first.updatedBy(copied, isSelected, true)).isEqualTo(second);
         assertThat(second.latestById().get("b").run()).isEqualTo(2);
         assertThat(second.updatedBy(copied, isSelected, false).topics()).isEqualTo(second.topics());
         assertThat(second.updatedBy(copied, isSelected, true).topics())
