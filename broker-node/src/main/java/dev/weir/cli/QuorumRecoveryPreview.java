@@ -30,6 +30,9 @@ final class QuorumRecoveryPreview {
     /// The partitions whose acknowledged records are complete only on unreachable voters.
     private final List<String> atRisk = new ArrayList<>();
 
+    /// The partitions whose reassignment the lost voters may have completed.
+    private final List<String> reassigning = new ArrayList<>();
+
     QuorumRecoveryPreview(int nodeId, Plan.Recoverable plan) {
         this.nodeId = nodeId;
         this.plan = plan;
@@ -43,6 +46,9 @@ final class QuorumRecoveryPreview {
     }
 
     private void count(String name, PartitionState state) {
+        if (state.isReassigning()) {
+            reassigning.add(name);
+        }
         var complete = Stream.concat(state.isr().stream(), state.elr().stream()).toList();
         if (complete.contains(nodeId)) {
             local++;
@@ -72,7 +78,8 @@ final class QuorumRecoveryPreview {
                 .put("runningVoters", ids(plan.running()))
                 .put("partitionsInSyncHere", local)
                 .put("partitionsInSyncElsewhere", onOtherNodes)
-                .put("partitionsAtRisk", atRisk);
+                .put("partitionsAtRisk", atRisk)
+                .put("partitionsBeingReassigned", reassigning);
     }
 
     void print(PrintWriter out) {
@@ -108,7 +115,15 @@ final class QuorumRecoveryPreview {
         out.printf("  %d in sync on this node%n", local);
         out.printf("  %d in sync on other nodes, which must be started%n", onOtherNodes);
         out.printf(
-                "  %d in sync only on voters that do not respond%s%n", atRisk.size(), listAtRisk());
+                "  %d in sync only on voters that do not respond%s%n", atRisk.size(), list(atRisk));
+        if (!reassigning.isEmpty()) {
+            out.printf("  %d being reassigned%s%n", reassigning.size(), list(reassigning));
+            out.println(
+                    "Warning: these reassignments may have completed, so that only the target"
+                        + " replicas have the records. Copy their files before you start any node,"
+                        + " and do not cancel or change the reassignments; see"
+                        + " docs/guides/disaster-recovery.md.");
+        }
         out.println();
         out.println("May be lost:");
         out.println(
@@ -122,15 +137,15 @@ final class QuorumRecoveryPreview {
                         + " meanwhile.");
     }
 
-    private String listAtRisk() {
-        if (atRisk.isEmpty()) {
+    private static String list(List<String> partitions) {
+        if (partitions.isEmpty()) {
             return "";
         }
         var listed =
-                atRisk.stream()
+                partitions.stream()
                         .limit(MAX_LISTED_PARTITIONS)
                         .collect(Collectors.joining(", ", ": ", ""));
-        return atRisk.size() > MAX_LISTED_PARTITIONS
+        return partitions.size() > MAX_LISTED_PARTITIONS
                 ? listed + " and others (--output json lists all)"
                 : listed;
     }
