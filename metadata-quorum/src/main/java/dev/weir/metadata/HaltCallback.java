@@ -18,4 +18,10 @@ public interface HaltCallback {
     /// @param reason a one-line explanation for the operator
     /// @param cause the exception that was caught, if any
     void halt(String reason, @Nullable Throwable cause);
+
+    /// Reports that Ratis has stopped this node's quorum member, which it does after a failure but
+    /// also after the removal of the voter. Halts the process by default.
+    default void onMemberStopped(String reason) {
+        halt(reason, null);
+    }
 }

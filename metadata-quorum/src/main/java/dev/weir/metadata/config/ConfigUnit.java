@@ -93,6 +93,9 @@ public enum ConfigUnit {
         } catch (NumberFormatException _) {
             return value;
         }
+        if (key.equals(ConfigKeys.REPLICA_REASSIGNMENT_MIN_FREE_BYTES.name()) && number == -1) {
+            return value + " = automatic";
+        }
         if (number == -1 || number == Long.MAX_VALUE) {
             return value + " = " + UNLIMITED;
         }

@@ -26,6 +26,7 @@ import dev.weir.metadata.watch.ImagePublisher;
 import dev.weir.metadata.watch.ImageSubscription;
 import dev.weir.metadata.watch.ImageWatch;
 
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -252,11 +253,15 @@ public final class MetadataQuorum implements AutoCloseable {
         return start(
                 config,
                 configValidator,
-                (reason, cause) -> {
-                    if (reason.equals(MetadataStateMachine.STOPPED)) {
-                        onStopped.accept(reason);
-                    } else {
+                new HaltCallback() {
+                    @Override
+                    public void halt(String reason, @Nullable Throwable cause) {
                         halt.halt(reason, cause);
+                    }
+
+                    @Override
+                    public void onMemberStopped(String reason) {
+                        onStopped.accept(reason);
                     }
                 });
     }

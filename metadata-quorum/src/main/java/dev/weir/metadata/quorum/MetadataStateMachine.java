@@ -229,7 +229,7 @@ final class MetadataStateMachine extends BaseStateMachine {
     @Override
     public void notifyServerShutdown(RoleInfoProto role, boolean allServer) {
         if (!isClosing) {
-            halt.halt(STOPPED, null);
+            halt.onMemberStopped(STOPPED);
         }
     }
 

@@ -148,7 +148,7 @@ final class QuorumMemberWatchdog implements AutoCloseable {
                     null);
         }
         if (!log.isHealthy()) {
-            halt.halt(MetadataStateMachine.STOPPED, null);
+            halt.onMemberStopped(MetadataStateMachine.STOPPED);
         }
         checkedNs = System.nanoTime();
     }

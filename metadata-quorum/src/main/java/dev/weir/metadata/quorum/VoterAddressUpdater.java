@@ -36,6 +36,7 @@ final class VoterAddressUpdater {
     private final RatisMetadataLog log;
     private final VoterAdmissionGate gate;
     private final AtomicBoolean isUpdating = new AtomicBoolean();
+    private final ProbeBackoff ownProbes = new ProbeBackoff();
 
     VoterAddressUpdater(RatisMetadataLog log, VoterAdmissionGate gate) {
         this.log = log;
@@ -70,11 +71,15 @@ final class VoterAddressUpdater {
         var id = voter.getId().toString();
         var addresses = gate.addresses();
         return (voter.getId().equals(log.peerId())
-                        ? addresses.configured(id)
+                        ? addresses.configured(id).filter(_ -> ownProbes.isDue(nowMs()))
                         : addresses.announced(id))
                 .filter(address -> !address.equals(voter.getAddress()))
                 // The entry of a cluster's first node may be left over from before it had peers.
                 .filter(address -> !isLoopback(address) || isLoopback(voter.getAddress()));
+    }
+
+    private static long nowMs() {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
     }
 
     private static boolean isLoopback(String address) {
@@ -126,7 +131,15 @@ final class VoterAddressUpdater {
     private boolean isVerified(RaftPeer voter, String address) {
         var id = voter.getId().toString();
         if (voter.getId().equals(log.peerId())) {
-            return VoterProbe.isRunning(id, address);
+            boolean isRunning = VoterProbe.isRunning(id, address);
+            if (!isRunning && ownProbes.onFailure(nowMs())) {
+                LOG.warn(
+                        "This voter does not respond at {}, its address in quorum.voters, so the"
+                            + " quorum keeps using {}. Correct quorum.voters if it is outdated.",
+                        address,
+                        voter.getAddress());
+            }
+            return isRunning;
         }
         var inUse = gate.addresses().inUse(id, voter.getAddress());
         if (inUse.equals(address)

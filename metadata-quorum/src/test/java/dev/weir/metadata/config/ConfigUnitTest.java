@@ -61,7 +61,8 @@ class ConfigUnitTest {
                 "retention.ms, 168, 168",
         "retention.ms, -1, -1 = unlimited", "retention.ms, 0, 0",
                 "max.message.bytes, 1048588, 1048588 = ~1.0MiB",
-        "segment.bytes, 268435456, 268435456 = 256MiB", "min.insync.replicas, 2, 2"
+        "segment.bytes, 268435456, 268435456 = 256MiB", "min.insync.replicas, 2, 2",
+                "replica.reassignment.min.free.bytes, -1, -1 = automatic"
     })
     void describesAValueWithItsReadableForm(String key, String value, String expected) {
         assertThat(ConfigUnit.describe(key, value)).isEqualTo(expected);
