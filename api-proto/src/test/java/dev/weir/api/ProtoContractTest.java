@@ -11,6 +11,7 @@ import com.google.protobuf.Descriptors.ServiceDescriptor;
 
 import dev.weir.api.internal.v1.ReplicationProto;
 import dev.weir.api.v1.Admin;
+import dev.weir.api.v1.ClusterStatus;
 import dev.weir.api.v1.Common;
 import dev.weir.api.v1.Explain;
 import dev.weir.api.v1.Fetch;
@@ -53,6 +54,7 @@ class ProtoContractTest {
                     Admin.getDescriptor(),
                     Group.getDescriptor(),
                     Explain.getDescriptor(),
+                    ClusterStatus.getDescriptor(),
                     ReassignmentOuterClass.getDescriptor());
 
     private static final List<FileDescriptor> INTERNAL_FILES =

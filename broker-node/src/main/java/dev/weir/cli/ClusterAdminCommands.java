@@ -325,8 +325,8 @@ final class ClusterAdminCommands {
             name = "remove-broker",
             description =
                     "Unregisters a node that is permanently down. The request is rejected while the"
-                        + " node is live or hosts replicas, which 'weir cluster decommission' moves"
-                        + " away.",
+                            + " node is live, is a voter or hosts replicas; see 'weir cluster"
+                            + " decommission'.",
             footer = {"", "Examples:", "  weir cluster remove-broker 4"})
     static final class RemoveBroker extends ClientCommand {
         @Parameters(paramLabel = "NODE", description = "The node's id; " + NODES_HINT + ".")

@@ -27,7 +27,8 @@ import picocli.CommandLine.Parameters;
             "",
             "Exit codes:",
             "  0  the node can be switched off; or --dry-run, --no-wait or --cancel succeeded",
-            "  1  refused, timed out, cancelled by another client, or no response",
+            "  1  refused, timed out, cancelled by another client, or no response; or",
+            "     --cancel could not cancel every reassignment",
             "  2  invalid arguments",
             "",
             "Examples:",
@@ -98,17 +99,17 @@ final class DecommissionCommand extends ClientCommand {
                     "run the command again to finish the decommission");
         }
         if (isJsonOutput()) {
-            var response =
-                    latest.toBuilder()
-                            .setPlan(plan)
-                            .clearTargetVoters()
-                            .addAllTargetVoters(voters)
-                            .build();
+            var response = latest.toBuilder().setPlan(plan).build();
             out().println(
                             ProtoJsonConverter.of(response)
                                     .put("dryRun", isDryRun)
                                     .put("complete", isComplete()));
         } else {
+            if (isComplete()) {
+                out().println(
+                                "the voters are "
+                                        + ReassignmentText.ids(latest.getTargetVotersList()));
+            }
             out().println(summary());
         }
     }
@@ -167,6 +168,12 @@ final class DecommissionCommand extends ClientCommand {
                 "node %d stays in the cluster; cancelled the reassignment of %s"
                         .formatted(
                                 nodeId, FindingText.partitions(response.getCancelledPartitions()));
+        response.getWarningsList().forEach(warning -> err().println("warning: " + warning));
         out().println(isJsonOutput() ? ProtoJsonConverter.of(response) : text);
+        if (response.getSkippedPartitions() > 0) {
+            throw new CommandFailedException(
+                    "some reassignments were not cancelled: 'weir cluster reassignments' lists"
+                            + " them");
+        }
     }
 }

@@ -2,6 +2,7 @@
 package dev.weir.broker.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.weir.api.v1.AddVoterRequest;
@@ -85,7 +86,9 @@ class ClusterAdminApiTest {
     }
 
     @Test
-    void rejectsRemovalOfLiveOrUnknownBroker() {
+    void rejectsRemovalOfVoterOrUnknownBroker() {
+        assertThatThrownBy(() -> client.admin().removeBroker(broker(1)))
+                .hasMessageContaining("node 1 is a voter");
         assertThat(reason(() -> client.admin().removeBroker(broker(1))))
                 .isEqualTo(ErrorReason.BROKER_IN_USE);
         assertThat(reason(() -> client.admin().removeBroker(broker(7))))

@@ -3,7 +3,6 @@ package dev.weir.broker.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import dev.weir.api.v1.DecommissionNodeRequest;
@@ -43,7 +42,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -405,13 +403,13 @@ class ReassignmentApiTest {
 
     @Test
     @Order(11)
-    void decommissionReplacesAVoterThatWasUnregisteredMeanwhile() {
+    void stoppedVoterCannotBeUnregisteredButCanBeDecommissioned() {
         admin.deleteTopic("moving");
         admin.alterConfigs(new ConfigResource.Broker(7), Map.of(), List.of(THROTTLE));
         reassignments.decommission(4, false);
         awaitCompletion();
         cluster.stop(4);
-        await(() -> catchThrowable(() -> admin.removeBroker(4)), Objects::isNull);
+        assertRejected(() -> admin.removeBroker(4), ErrorReason.BROKER_IN_USE, "is a voter");
 
         await(() -> reassignments.decommission(4, false), ReassignmentApiTest::isComplete);
 

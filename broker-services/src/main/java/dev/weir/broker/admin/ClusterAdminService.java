@@ -4,6 +4,7 @@ package dev.weir.broker.admin;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ControllerErrors;
+import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
@@ -81,11 +82,19 @@ public final class ClusterAdminService {
         return submitter.submit(command, VotersUpdated.class, caller);
     }
 
-    /// Unregisters a broker that has been shut down permanently.
+    /// Unregisters a broker that has been shut down permanently and is not a voter.
     public CompletionStage<CommittedCommandResult<Done>> removeBroker(
             int nodeId, RequestContext caller) {
         access.requireCluster(caller, Operation.ALTER);
         requireNodeId(nodeId);
+        // The quorum would keep counting the node, and tolerate one failure less.
+        if (metadata.status().voters().stream().anyMatch(voter -> voter.nodeId() == nodeId)) {
+            throw new ApiException(
+                    ApiError.of(
+                            ErrorReason.BROKER_IN_USE,
+                            "node %d is a voter of the metadata quorum; run 'weir cluster decommission %d', or first remove it from the quorum with 'weir cluster remove-voter'"
+                                    .formatted(nodeId, nodeId)));
+        }
         return submitter.submit(new ControllerCommand.UnregisterBroker(nodeId), Done.class, caller);
     }
 

@@ -164,7 +164,7 @@ final class VoterChangeOperation {
                                 () ->
                                         error(
                                                 ErrorReason.VOTER_NOT_READY,
-                                                "node %d is not running as a broker; format its new disk and start it first"
+                                                "node %d is not running as a broker; format its new disk and start it first, or retry in a few seconds if it is starting"
                                                         .formatted(nodeId)));
         return change(
                 current.voters().stream()
@@ -367,7 +367,8 @@ final class VoterChangeOperation {
     private static ApiException notRunning(int nodeId) {
         return error(
                 ErrorReason.VOTER_NOT_READY,
-                "node %d does not respond; start it, or leave it out".formatted(nodeId));
+                "node %d does not respond; start it, or leave it out, or retry in a few seconds if it is starting"
+                        .formatted(nodeId));
     }
 
     private static ApiException error(ErrorReason reason, String message) {

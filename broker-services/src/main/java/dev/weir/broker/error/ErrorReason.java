@@ -102,7 +102,7 @@ public enum ErrorReason {
             "Fix the cause given in the message, and run `weir topic salvage` again."),
     BROKER_IN_USE(
             Retry.NO,
-            "The broker cannot be removed because it is live or still hosts replicas.",
+            "The broker cannot be removed because it is live, is a voter, or still hosts replicas.",
             "Run `weir cluster decommission ID`, which reassigns the replicas first."),
     INVALID_REPLICA_ASSIGNMENT(
             Retry.NO,

@@ -20,6 +20,7 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.BrokerMembershipChanged;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
@@ -120,6 +121,15 @@ final class DecommissionOperation {
     private CompletionStage<DecommissionStatus> afterReassign(
             ClusterUsage before, PlacementPlan plan) {
         var usage = new ClusterUsage(metadata.image(), before.nodes(), before.downForMs());
+        if (!usage.image().brokers().membership(nodeId).isLeaving()) {
+            // A concurrent cancel may have finished before the targets were stored.
+            var stored =
+                    DecommissionService.findRemovals(nodeId, usage.image()).stream()
+                            .filter(id -> plan.targets().containsKey(id))
+                            .toList();
+            return ReassignmentService.cancel(usage.image(), stored, commands)
+                    .thenApply(_ -> status(Stage.NOT_STARTED, usage, PlacementPlan.EMPTY));
+        }
         return hasReplicas(usage.image())
                 ? completedStage(status(Stage.REASSIGNING, usage, plan))
                 : leaveQuorum(plan);
@@ -147,15 +157,19 @@ final class DecommissionOperation {
         boolean isVoter = committedVoters.contains(nodeId);
         var target = targetVoters(image, committedVoters);
         if (!isVoter && image.brokers().membership(nodeId) == BrokerMembership.DECOMMISSIONED) {
-            return completedStage(complete(plan, target, image.offset()));
+            return completedStage(complete(plan, committedVoters, image.offset()));
         }
         if (isVoter && target.isEmpty()) {
             return waitFor("a live node that can take the vote", true, plan, target);
         }
+        var obstacle = VoterSuccession.findObstacle(image.brokers(), committedVoters, target);
+        if (obstacle.isPresent()) {
+            return waitFor(obstacle.get(), true, plan, target);
+        }
         if (validateOnly) {
             return waitFor("the next step of the decommission", false, plan, target);
         }
-        return isVoter ? changeVoters(plan, target) : finish(plan, target);
+        return isVoter ? changeVoters(plan, target) : finish(plan, committedVoters);
     }
 
     private CompletionStage<DecommissionStatus> changeVoters(
@@ -193,9 +207,14 @@ final class DecommissionOperation {
 
     private List<String> voterWarnings(ClusterImage image) {
         var current = voters.voters();
-        return current.contains(nodeId)
-                ? VoterSuccession.warnings(current, targetVoters(image, current))
-                : List.of();
+        if (!current.contains(nodeId)) {
+            return List.of();
+        }
+        var target = targetVoters(image, current);
+        var warnings = new ArrayList<>(VoterSuccession.warnings(current, target));
+        VoterSuccession.findObstacle(image.brokers(), current, target)
+                .ifPresent(obstacle -> warnings.add("the decommission will wait for " + obstacle));
+        return warnings;
     }
 
     private DecommissionStatus status(Stage stage, ClusterUsage usage, PlacementPlan plan) {

@@ -82,28 +82,50 @@ public final class DecommissionService {
 
     private CompletionStage<Cancelled> cancel(
             int nodeId, ClusterImage image, ReassignmentCommands commands) {
-        boolean isLeaving = image.brokers().membership(nodeId).isLeaving();
-        var removals = isLeaving ? findRemovals(nodeId, image) : List.<TopicIdPartition>of();
-        // The membership changes last, so that a retry still finds the reassignments.
-        var cancelled = ReassignmentService.cancel(image, removals, commands);
         var change = MembershipChange.CANCEL_DECOMMISSION;
-        var kept = cancelled.thenCompose(_ -> commands.changeMembership(nodeId, change, false));
-        var finished =
-                isLeaving
-                        ? kept.thenCompose(offset -> restoreLeaderships(nodeId, offset, commands))
-                        : kept;
+        if (!image.brokers().membership(nodeId).isLeaving()) {
+            return commands.changeMembership(nodeId, change, false)
+                    .thenApply(offset -> new Cancelled(0, 0, List.of(), offset));
+        }
+        // The reassignments are cancelled first, so that a retry still finds them.
+        return ReassignmentService.cancel(image, findRemovals(nodeId, image), commands)
+                .thenCompose(
+                        first ->
+                                commands.changeMembership(nodeId, change, false)
+                                        .thenCompose(
+                                                offset ->
+                                                        finishCancel(
+                                                                nodeId,
+                                                                first.partitions(),
+                                                                offset,
+                                                                commands)));
+    }
+
+    /// Cancels the reassignments that a concurrent [#advance] started before the membership
+    /// changed, and reports those that cannot be cancelled.
+    private CompletionStage<Cancelled> finishCancel(
+            int nodeId, int alreadyCancelled, long offset, ReassignmentCommands commands) {
+        var image = metadata.image();
+        var cancelled = ReassignmentService.cancel(image, findRemovals(nodeId, image), commands);
+        var restored =
+                cancelled.thenCompose(
+                        result ->
+                                restoreLeaderships(
+                                        nodeId,
+                                        Math.max(offset, result.metadataOffset()),
+                                        commands));
         return cancelled.thenCombine(
-                finished,
-                (result, offset) ->
+                restored,
+                (result, lastOffset) ->
                         new Cancelled(
-                                result.partitions(),
+                                alreadyCancelled + result.partitions(),
                                 result.skippedPartitions(),
-                                List.of(),
-                                offset));
+                                result.warnings(),
+                                lastOffset));
     }
 
     /// Returns the partitions whose reassignment removes a replica from the node.
-    private static List<TopicIdPartition> findRemovals(int nodeId, ClusterImage image) {
+    static List<TopicIdPartition> findRemovals(int nodeId, ClusterImage image) {
         var removals = new ArrayList<TopicIdPartition>();
         for (var id : image.topics().reassigning()) {
             var state = image.topics().partition(id).orElseThrow();

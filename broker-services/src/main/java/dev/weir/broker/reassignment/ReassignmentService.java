@@ -37,10 +37,12 @@ import java.util.stream.Collectors;
 
 /// Plans, starts, cancels and lists partition reassignments. Stateless and thread-safe.
 ///
-/// Changes require `ALTER` on the cluster, and queries `DESCRIBE`. A change completes when the
-/// target replicas are committed, not when the data has been copied. With `validateOnly`, it
-/// returns the same plan and changes nothing. A rejected request throws, or fails its stage with,
-/// an [ApiException].
+/// Changes require `ALTER` on the cluster, and queries `DESCRIBE`. A change that names a topic also
+/// requires `ALTER` on that topic.
+///
+/// A change completes when the target replicas are committed, not when the data has been copied.
+/// With `validateOnly`, it returns the same plan and changes nothing. A rejected request throws, or
+/// fails its stage with, an [ApiException].
 public final class ReassignmentService {
     private static final int MAX_CANCEL_WARNINGS = 10;
 

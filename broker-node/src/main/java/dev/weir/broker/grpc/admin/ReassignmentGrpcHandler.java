@@ -188,6 +188,8 @@ public final class ReassignmentGrpcHandler
                 cancelled ->
                         CancelDecommissionResponse.newBuilder()
                                 .setCancelledPartitions(cancelled.partitions())
+                                .setSkippedPartitions(cancelled.skippedPartitions())
+                                .addAllWarnings(cancelled.warnings())
                                 .setMetadataOffset(cancelled.metadataOffset())
                                 .build());
     }

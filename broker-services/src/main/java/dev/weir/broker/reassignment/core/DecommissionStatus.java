@@ -15,7 +15,8 @@ import java.util.TreeSet;
 ///
 /// @param plan the reassignments that the current step has started, or would start
 /// @param progress the reassignments that remove a replica from the node
-/// @param targetVoters the voters after the decommission; empty if the node is not a voter
+/// @param targetVoters the voters after the decommission; empty if the node is not a voter, except
+///   in the stage `COMPLETE`, which has the committed voters
 /// @param waitingFor a phrase that can follow "waiting for"; empty if the decommission is complete
 /// @param isBlocked whether that condition needs a node to return or an operator to intervene
 public record DecommissionStatus(

@@ -15,8 +15,9 @@ import java.util.TreeSet;
 public final class VoterSuccession {
     private VoterSuccession() {}
 
-    /// Replaces each leaving voter with a live node that does not vote yet, preferably in a rack
-    /// without a voter. If there is no such node, the quorum shrinks.
+    /// Replaces each leaving voter with a node that does not vote yet, preferably a live one, and
+    /// then one in a rack without a voter. The quorum shrinks only if there is no such node, so
+    /// that the restart of a node does not lower the fault tolerance for good.
     ///
     /// All leaving voters are replaced together, so that concurrent decommissions agree on the
     /// result.
@@ -42,9 +43,27 @@ public final class VoterSuccession {
                         .flatMap(broker -> broker.registration().rack().stream())
                         .toList();
         return brokers.assignable().stream()
-                .filter(broker -> !broker.isFenced() && !broker.isShuttingDown())
                 .filter(broker -> !voters.contains(broker.nodeId()))
-                .min(Comparator.comparingInt(broker -> votersInRack(broker, racks)));
+                .min(
+                        Comparator.comparing(VoterSuccession::isDown)
+                                .thenComparingInt(broker -> votersInRack(broker, racks)));
+    }
+
+    private static boolean isDown(BrokerState broker) {
+        return broker.isFenced() || broker.isShuttingDown();
+    }
+
+    /// Returns a phrase that can follow "waiting for" if a new voter of `target` is down.
+    public static Optional<String> findObstacle(
+            BrokersImage brokers, List<Integer> voters, List<Integer> target) {
+        return target.stream()
+                .filter(node -> !voters.contains(node))
+                .filter(node -> brokers.broker(node).filter(VoterSuccession::isDown).isPresent())
+                .findFirst()
+                .map(
+                        node ->
+                                "node %d, which is down, to become a voter; start it, or shrink the quorum with 'weir cluster voters'"
+                                        .formatted(node));
     }
 
     private static int votersInRack(BrokerState broker, List<String> voterRacks) {
@@ -59,7 +78,7 @@ public final class VoterSuccession {
         return target.size() >= voters.size()
                 ? List.of()
                 : List.of(
-                        "the metadata quorum shrinks from %d to %d voters, because no other live node can vote; %d of them may then fail"
+                        "the metadata quorum shrinks from %d to %d voters, because no other node can vote; %d of them may then fail"
                                 .formatted(
                                         voters.size(),
                                         target.size(),

@@ -31,8 +31,28 @@ class VoterSuccessionTest {
     }
 
     @Test
-    void shrinksTheQuorumIfNoLiveNodeCanVote() {
+    void prefersALiveNodeToABetterRack() {
+        cluster.down(5, 0);
+
+        assertThat(target()).containsExactly(2, 3, 4);
+        assertThat(VoterSuccession.findObstacle(cluster.image().brokers(), VOTERS, target()))
+                .isEmpty();
+    }
+
+    @Test
+    void waitsForTheOnlySpareNodeIfItIsDown() {
         cluster.down(4, 0).leaving(5);
+
+        assertThat(target()).containsExactly(2, 3, 4);
+        assertThat(
+                        VoterSuccession.findObstacle(cluster.image().brokers(), VOTERS, target())
+                                .orElseThrow())
+                .contains("node 4, which is down", "weir cluster voters");
+    }
+
+    @Test
+    void shrinksTheQuorumIfNoOtherNodeCanVote() {
+        cluster.leaving(4).leaving(5);
 
         assertThat(target()).containsExactly(2, 3);
         assertThat(VoterSuccession.warnings(VOTERS, target()))
