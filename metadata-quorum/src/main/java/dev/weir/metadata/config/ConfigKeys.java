@@ -310,8 +310,8 @@ public final class ConfigKeys {
                     false,
                     Set.of(ConfigKey.Level.CLUSTER),
                     "Whether the cluster is balanced automatically a few seconds after a new node"
-                        + " has joined it. If `false`, a new node receives only new partitions"
-                        + " until you run `weir cluster balance`.");
+                            + " has joined it. If `false`, a new node receives only new partitions"
+                            + " until you run `weir cluster balance`.");
 
     /// The disk space that planned reassignments leave free.
     public static final ConfigKey REPLICA_REASSIGNMENT_MIN_FREE_BYTES =
@@ -323,8 +323,8 @@ public final class ConfigKeys {
                     false,
                     Set.of(ConfigKey.Level.CLUSTER),
                     "The space that must remain free on a disk after it has received the replicas"
-                        + " of a reassignment. -1 means 5% of the disk, but at most 10 GB. The"
-                        + " space that a node reserves for its metadata always remains free.");
+                            + " of a reassignment. -1 means 5% of the disk, but at most 10 GB. The"
+                            + " space that a node reserves for its metadata always remains free.");
 
     /// The limit of a node's catch-up traffic in each direction.
     public static final ConfigKey REPLICA_CATCHUP_BYTES_PER_SECOND =

@@ -36,7 +36,7 @@ final class PlanWarnings {
         if (plan.maxDurationMs().isEmpty()) {
             result.warnings.add(
                     "the queued partitions grow faster than the throttle allows to copy, so the"
-                        + " reassignment may take very long; raise "
+                            + " reassignment may take very long; raise "
                             + ConfigKeys.REPLICA_CATCHUP_BYTES_PER_SECOND.name());
         }
         return result.warnings;

@@ -32,7 +32,7 @@ class ReassignmentFindingsTest {
         assertThat(lastOf(FindingCode.HEALTHY, FindingCode.REASSIGNING).cause())
                 .isEqualTo(
                         "the partition is being reassigned to node 4, about 12 GB of 33 GB copied;"
-                            + " it waits for node 4 to catch up");
+                                + " it waits for node 4 to catch up");
     }
 
     @Test
@@ -42,7 +42,7 @@ class ReassignmentFindingsTest {
         assertThat(lastOf(FindingCode.HEALTHY, FindingCode.REASSIGNING).cause())
                 .endsWith(
                         "0 B of 33 GB copied; it waits for other partitions to finish copying to"
-                            + " node 4");
+                                + " node 4");
     }
 
     @Test

@@ -135,7 +135,7 @@ class ReassignmentHealthTest {
                         new SafeToStopResult(
                                 true,
                                 "the reassignment of 1 partition to this node pauses until it"
-                                    + " returns"));
+                                        + " returns"));
     }
 
     @Test
@@ -159,7 +159,7 @@ class ReassignmentHealthTest {
                         new SafeToStopResult(
                                 false,
                                 "t-0 needs it until nodes 2 and 3 have caught up: writes require 1"
-                                    + " of its 3 replicas"));
+                                        + " of its 3 replicas"));
 
         cluster.isr = List.of(1, 2);
         assertThat(SafeToStopResult.of(1, cluster.build()))

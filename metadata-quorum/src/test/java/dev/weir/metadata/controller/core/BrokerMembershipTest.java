@@ -51,7 +51,7 @@ class BrokerMembershipTest {
                         new CommandRejection(
                                 Code.INVALID_REPLICATION_FACTOR,
                                 "cannot decommission node 3: the 3 replicas of topic 'orders' need"
-                                    + " 3 nodes, but 2 would remain; add a node first"));
+                                        + " 3 nodes, but 2 would remain; add a node first"));
     }
 
     @Test
