@@ -104,7 +104,7 @@ final class CorruptionInjector {
 
     private void flip(SimNode node, BatchLocation location) {
         int position = location.position() + random.nextInt(location.sizeBytes());
-        var before = byteAt(node, location.file(), position);
+        var before = originalByteAt(node, location.file(), position);
         int bit = random.nextInt(Byte.SIZE);
         if (node.disk().corrupt(location.file(), position, 1 << bit)) {
             simulation.counters().flippedBits++;
@@ -161,6 +161,19 @@ final class CorruptionInjector {
             file.read(0, bytes);
             return bytes.flip();
         }
+    }
+
+    /// Returns the value that the log wrote, even if a bit of this byte is already flipped.
+    private byte originalByteAt(SimNode node, Path path, int position) {
+        for (var flip : flips) {
+            if (flip.node() == node
+                    && flip.file().equals(path)
+                    && flip.position() == position
+                    && isStillCorrupt(flip)) {
+                return flip.before();
+            }
+        }
+        return byteAt(node, path, position);
     }
 
     private static byte byteAt(SimNode node, Path path, int position) {

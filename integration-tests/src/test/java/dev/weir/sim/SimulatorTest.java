@@ -75,6 +75,13 @@ class SimulatorTest {
         assertThat(ClusterSimulation.runWithoutReassignments(seed).violation()).isNull();
     }
 
+    /// Each of these flips two bits of one byte in a log that is then copied again.
+    @ParameterizedTest
+    @ValueSource(longs = {1682, 2479})
+    void clusterInvariantsHoldAfterRepeatedCorruptionOfOneByte(long seed) {
+        assertThat(SimulationScenario.CLUSTER.run(seed, false).violation()).isNull();
+    }
+
     /// Continues after the seeds of the tests above.
     @ParameterizedTest
     @CsvSource({"CLUSTER, 171, 700", "GROUPS, 201, 800", "CLASSIC, 201, 300"})
