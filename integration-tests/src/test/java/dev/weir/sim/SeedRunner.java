@@ -18,6 +18,10 @@ public final class SeedRunner {
     static final int BLOCK = 100;
 
     private static final int TRACE_SHOWN = 60;
+
+    /// Later violations are reported in one line each.
+    private static final int VIOLATIONS_TRACED = 5;
+
     private static final long PROGRESS_NS = 20_000_000_000L;
 
     private final SimulationScenario scenario;
@@ -127,9 +131,11 @@ public final class SeedRunner {
         blocks[Math.toIntExact((result.seed() - from) / BLOCK)].add(result.counters());
         if (result.violation() != null) {
             violations.add(result);
-            if (violations.size() <= 5) {
-                out.accept(describeViolation(result));
-            }
+            var description = describeViolation(result);
+            out.accept(
+                    violations.size() <= VIOLATIONS_TRACED
+                            ? description
+                            : description.lines().findFirst().orElseThrow());
             if (stopsAtFirst) {
                 stopped.set(true);
             }
