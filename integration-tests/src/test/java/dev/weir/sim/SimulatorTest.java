@@ -82,6 +82,13 @@ class SimulatorTest {
         assertThat(SimulationScenario.CLUSTER.run(seed, false).violation()).isNull();
     }
 
+    /// In seed 862, a leader with a restored disk has uncommitted records below the deletion
+    /// boundary.
+    @Test
+    void restoredLeaderCommitsNothingBelowDeletionBoundary() {
+        assertThat(SimulationScenario.CLUSTER.run(862, false).violation()).isNull();
+    }
+
     /// Continues after the seeds of the tests above.
     @ParameterizedTest
     @CsvSource({"CLUSTER, 171, 700", "GROUPS, 201, 800", "CLASSIC, 201, 300"})

@@ -141,6 +141,15 @@ public final class ReplicaStateMachine {
                 committed.deletion(), context.log().epochs(), ends.appended());
     }
 
+    /// Returns whether the log contains the leader epoch of the last deletion, which proves that it
+    /// matches that leader's log up to [#deletedEnd]. Any other log, such as one restored from an
+    /// old copy, may have records below the boundary that were never committed.
+    private boolean hasDeletionEpoch() {
+        var epoch = committed.deletion().leaderEpoch();
+        return context.log().epochs().entries().stream()
+                .anyMatch(entry -> entry.leaderEpoch() == epoch);
+    }
+
     /// Returns the offset, exclusive, up to which records may be deleted from the start of the log:
     /// they are committed and flushed on every replica that is or may be in the ISR. Returns 0
     /// unless this replica is the leader.
@@ -201,7 +210,7 @@ public final class ReplicaStateMachine {
         } else {
             epochState.onImage(configBefore, advanced);
         }
-        if (role instanceof ReplicaRole.Leader && committed.elr().isEmpty()) {
+        if (role instanceof ReplicaRole.Leader && committed.elr().isEmpty() && hasDeletionEpoch()) {
             // Deleted records were committed, even if this replica's high watermark never reached
             // them. This does not apply while the ELR is non-empty: an ELR member may have more of
             // the log, and this leader may have different records at those offsets.

@@ -15,6 +15,8 @@ import dev.weir.common.DeletionBoundary;
 import dev.weir.log.epoch.LeaderEpochHistory;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.List;
 import java.util.OptionalInt;
@@ -66,6 +68,26 @@ class DeletedRecordsVisibilityTest {
         // then
         assertThat(replica.highWatermark()).isEqualTo(7);
         assertThat(fetch(replica, 7)).isEqualTo(new FetchDecision.Wait());
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {7, 15})
+    void leaderWithoutDeletionEpochKeepsItsHighWatermark(long deletionEnd) {
+        // given: a log from an old copy, whose records above offset 2 epoch 2 may have replaced
+        var replica =
+                new ReplicaHarness(new RecoveredLogState(0, 10, 10, 1, 2), ReplicaLimits.DEFAULT);
+        var deletion = new DeletionBoundary(deletionEnd, 2);
+
+        // when: it leads, and applies the metadata before and after a write in its own epoch
+        delete(replica, assignment(NODE, 3, 3, BOTH, BOTH), deletion);
+        replica.produce("new", plain(1), Acks.ALL);
+        delete(replica, assignment(NODE, 3, 4, BOTH, BOTH), deletion);
+
+        // then: it can still truncate those records, and the deleted offsets stay hidden
+        var start = Math.min(deletionEnd, 10);
+        assertThat(replica.highWatermark()).isEqualTo(2);
+        assertThat(fetch(replica, start - 1)).isEqualTo(new FetchDecision.OutOfRange());
+        assertThat(fetch(replica, start)).isEqualTo(new FetchDecision.Wait());
     }
 
     @Test
