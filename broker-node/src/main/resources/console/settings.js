@@ -10,6 +10,7 @@ const isTime = name => /(^|[._])ms$/.test(name),
 // Formats a config value for display, with a unit. Input fields always show the exact value.
 export function configText({ name, value }) {
   if (!/^-?\d+$/.test(value)) return value || "none";
+  if (name.endsWith("reassignment.min.free.bytes") && value === "-1") return "automatic";
   if ((isTime(name) || isSize(name)) && UNLIMITED.has(value)) return "no limit";
   return isTime(name) ? `${Number(value) ? duration(value) : 0}` : isSize(name) ? size(value) : value;
 }

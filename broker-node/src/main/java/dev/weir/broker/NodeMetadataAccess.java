@@ -92,6 +92,10 @@ final class NodeMetadataAccess implements AutoCloseable {
 
     private String describeObserver() {
         if (source.image().offset() == 0) {
+            var refusal = source.feedRefusal();
+            if (refusal.isPresent()) {
+                return "no metadata received yet; refused by " + refusal.get();
+            }
             var bootstrap = config.find(BrokerConfigKey.CLUSTER_BOOTSTRAP);
             return bootstrap == null
                     ? "no metadata received yet, and this node's metadata directory is not a voter;"

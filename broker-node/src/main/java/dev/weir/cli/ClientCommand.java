@@ -212,7 +212,9 @@ abstract class ClientCommand implements Callable<Integer> {
                     case "UNKNOWN_BROKER" -> ": 'weir cluster describe' lists the nodes";
                     case "VOTER_EXISTS" -> ": or use 'weir cluster replace-voter'";
                     case "QUORUM_AT_RISK" ->
-                            ": first restart the unavailable voters, or replace them";
+                            String.valueOf(e.getMessage()).contains("'weir cluster voters'")
+                                    ? ""
+                                    : ": first restart the unavailable voters, or replace them";
 
                     case "NO_LEADER", "NOT_ENOUGH_REPLICAS" ->
                             ": 'weir explain partition' shows which replicas are unavailable, and"

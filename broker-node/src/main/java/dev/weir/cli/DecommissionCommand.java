@@ -3,6 +3,7 @@ package dev.weir.cli;
 
 import dev.weir.api.v1.DecommissionNodeResponse;
 import dev.weir.api.v1.DecommissionStage;
+import dev.weir.api.v1.Membership;
 import dev.weir.broker.explain.core.FindingText;
 import dev.weir.client.Admin;
 import dev.weir.client.WeirClient;
@@ -163,11 +164,22 @@ final class DecommissionCommand extends ClientCommand {
             throw new CommandFailedException(
                     "--cancel and --dry-run are mutually exclusive: omit one");
         }
+        boolean wasLeaving =
+                admin.reassignments().list().getNodesList().stream()
+                        .anyMatch(
+                                node ->
+                                        node.getNodeId() == nodeId
+                                                && node.getMembership()
+                                                        != Membership.MEMBERSHIP_JOINING);
         var response = admin.reassignments().cancelDecommission(nodeId);
         var text =
-                "node %d stays in the cluster; cancelled the reassignment of %s"
-                        .formatted(
-                                nodeId, FindingText.partitions(response.getCancelledPartitions()));
+                !wasLeaving && response.getCancelledPartitions() == 0
+                        ? "node %d is not being decommissioned, so there was nothing to cancel"
+                                .formatted(nodeId)
+                        : "node %d stays in the cluster; cancelled the reassignment of %s"
+                                .formatted(
+                                        nodeId,
+                                        FindingText.partitions(response.getCancelledPartitions()));
         response.getWarningsList().forEach(warning -> err().println("warning: " + warning));
         out().println(isJsonOutput() ? ProtoJsonConverter.of(response) : text);
         if (response.getSkippedPartitions() > 0) {

@@ -2,16 +2,24 @@
 package dev.weir.cli;
 
 import dev.weir.api.v1.ListReassignmentsResponse;
+import dev.weir.api.v1.Membership;
+import dev.weir.api.v1.NodeMembership;
 import dev.weir.api.v1.Reassignment;
 import dev.weir.api.v1.ReassignmentPlan;
 import dev.weir.api.v1.ReassignmentState;
+import dev.weir.broker.explain.core.FindingText;
 import dev.weir.client.Admin;
+import dev.weir.client.ClusterDescription;
+import dev.weir.client.ConfigResource;
 import dev.weir.client.TopicPartition;
+import dev.weir.metadata.config.ConfigKeys;
 
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Function;
 
 /// The steps that the commands which reassign partitions share: printing the plan, waiting, and
@@ -83,13 +91,67 @@ record ReassignmentRunner(ClientCommand command, Admin admin, WaitOptions option
 
     /// Waits until no reassignment in the scope is left.
     void await(Scope scope) throws InterruptedException {
+        await(list -> evaluate(list, scope), scope.topic());
+    }
+
+    /// Waits until no reassignment is left, and no automatic balance is about to start.
+    void awaitAll() throws InterruptedException {
+        var announced = new HashSet<Integer>();
+        await(
+                list -> {
+                    var poll = evaluate(list, Scope.ofTopic(""));
+                    return poll instanceof ProgressPoller.Poll.Complete
+                            ? evaluateJoining(list, announced)
+                            : poll;
+                },
+                "");
+    }
+
+    private ProgressPoller.Poll evaluateJoining(
+            ListReassignmentsResponse list, Set<Integer> announced) {
+        var joining =
+                list.getNodesList().stream()
+                        .filter(node -> node.getMembership() == Membership.MEMBERSHIP_JOINING)
+                        .map(NodeMembership::getNodeId)
+                        .toList();
+        if (joining.isEmpty() || !isBalanceOnJoinEnabled()) {
+            return new ProgressPoller.Poll.Complete();
+        }
+        var live =
+                admin.describeCluster().brokers().stream()
+                        .filter(broker -> !broker.isFenced())
+                        .map(ClusterDescription.Broker::nodeId)
+                        .filter(joining::contains)
+                        .toList();
+        if (live.isEmpty()) {
+            return new ProgressPoller.Poll.Complete();
+        }
+        var text =
+                "waiting for the automatic balance for %s, which starts once all partitions are fully replicated"
+                        .formatted(FindingText.nodes(live));
+        if (announced.addAll(live)) {
+            command.err().println(ProgressLine.clear() + text);
+            command.err().flush();
+        }
+        return new ProgressPoller.Poll.Pending(text, false);
+    }
+
+    private boolean isBalanceOnJoinEnabled() {
+        var key = ConfigKeys.REPLICA_BALANCE_ON_JOIN_ENABLE.name();
+        return admin.describeConfigs(new ConfigResource.Cluster()).stream()
+                .noneMatch(each -> each.name().equals(key) && !Boolean.parseBoolean(each.value()));
+    }
+
+    private void await(
+            Function<ListReassignmentsResponse, ProgressPoller.Poll> evaluator, String topic)
+            throws InterruptedException {
         command.out().flush();
         var poller = new ProgressPoller(admin, command.err(), options.timeoutS());
         poller.await(
                 () -> {
-                    var list = admin.reassignments().list(scope.topic());
+                    var list = admin.reassignments().list(topic);
                     return poller.isCurrent(list.getMetadataOffset())
-                            ? evaluate(list, scope)
+                            ? evaluator.apply(list)
                             : ProgressPoller.stale();
                 },
                 "the reassignment continues, and 'weir cluster reassignments' shows its progress");

@@ -29,7 +29,8 @@ import java.util.List;
         footer = {
             "",
             "Exit codes:",
-            "  0  shown or cancelled; with --wait: no reassignment is left",
+            "  0  shown or cancelled; with --wait: no reassignment is left, and no",
+            "     joining node awaits the automatic balance",
             "  1  a reassignment was not cancelled, no response, or --wait timed out",
             "  2  invalid arguments",
             "",
@@ -78,7 +79,7 @@ final class ReassignmentsCommand extends ClientCommand {
             return;
         }
         if (wait.isWaiting()) {
-            new ReassignmentRunner(this, admin, wait).await(ReassignmentRunner.Scope.ofTopic(""));
+            new ReassignmentRunner(this, admin, wait).awaitAll();
         }
         print(admin.reassignments().list());
     }

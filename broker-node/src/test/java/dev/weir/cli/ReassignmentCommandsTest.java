@@ -109,7 +109,9 @@ class ReassignmentCommandsTest {
         assertRefused("cluster reassign valid", "--to");
         assertRefused("cluster reassign --file " + directory.resolve("missing"), "NoSuchFile");
         assertRefused("cluster reassignments --cancel valid", "not being reassigned");
-        assertRefused("cluster decommission 9", "UNKNOWN_BROKER");
+        assertRefused("cluster decommission 9", "there is no node 9 (UNKNOWN_BROKER): 'weir");
+        assertThat(run("cluster decommission 1 --cancel").succeeded())
+                .contains("nothing to cancel");
         assertRefused("topic alter valid --replication-factor 5", "INVALID_REPLICATION_FACTOR");
         assertRefused(
                 "topic alter valid --replication-factor 3 --partitions 2", "cannot be combined");
@@ -184,11 +186,13 @@ class ReassignmentCommandsTest {
         cluster.stop(3);
         assertRefused("cluster decommission 4 --timeout 1", "node 3", "run the command again");
         assertThat(run("cluster describe").succeeded()).contains("serving, decommissioning");
+        assertRefused("topic create wide --replication-factor 4", "node 4 is being decommissioned");
 
         assertThat(run("cluster reassignments --cancel stuck").succeeded()).contains("1 partition");
 
         var cancelled = resumeDecommissionOn(1);
-        run("cluster decommission 4 --cancel").succeeded();
+        assertThat(run("cluster decommission 4 --cancel").succeeded())
+                .contains("stays in the cluster");
         assertThat(cancelled.exitCode().join()).isOne();
         assertThat(cancelled.err().toString()).contains("was cancelled");
         assertThat(run("cluster describe").succeeded()).doesNotContain("decommissioning");
@@ -201,6 +205,16 @@ class ReassignmentCommandsTest {
         assertThat(run("cluster decommission 4").succeeded())
                 .contains("node 4 is decommissioned and can be switched off");
         assertRefused("cluster decommission 3", "need 3 nodes");
+    }
+
+    @Test
+    @Order(6)
+    void waitIncludesTheAutomaticBalanceOfAJoiningNode() {
+        run("cluster config --remove-config replica.balance.on.join.enable").succeeded();
+        cluster.startObserver(5, directory);
+        cluster.awaitMetadataSync();
+
+        assertRefused("cluster reassignments --wait --timeout 1", "automatic balance for node 5");
     }
 
     /// Uses its own thread, because the nodes need the common pool.

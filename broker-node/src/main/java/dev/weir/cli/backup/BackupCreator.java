@@ -143,14 +143,16 @@ public final class BackupCreator {
         var all = retrier.call("list the topics", () -> admin.listTopics(false));
         var known =
                 Stream.concat(
-                        all.stream().map(TopicListing::name),
-                        previous.topics().stream().map(TopicBackup::name));
-        var unmatched = filter.firstUnmatched(known.toList());
+                                all.stream().map(TopicListing::name),
+                                previous.topics().stream().map(TopicBackup::name))
+                        .toList();
+        var unmatched = filter.firstUnmatched(known);
         if (unmatched.isPresent()) {
             throw new BackupException(
                     "there is no topic %s: 'weir topic list' lists the topics"
                             .formatted(unmatched.get()));
         }
+        filter.exclusionWarnings(known).forEach(listener::onWarning);
         return all.stream().filter(each -> filter.test(each.name())).toList();
     }
 

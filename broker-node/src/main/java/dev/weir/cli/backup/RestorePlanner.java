@@ -128,6 +128,9 @@ final class RestorePlanner {
             throw new BackupException(
                     "the backup has no topic %s: %s".formatted(unmatched.get(), remedy));
         }
+        // Reported at once, because the topic that was meant may make the plan fail.
+        filter.exclusionWarnings(manifest.topics().stream().map(TopicBackup::label).toList())
+                .forEach(listener::onWarning);
         var byName = new TreeMap<String, TopicBackup>();
         for (var topic : candidates) {
             var other = filter.test(topic.label()) ? byName.put(topic.name(), topic) : null;

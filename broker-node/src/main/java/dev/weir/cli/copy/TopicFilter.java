@@ -31,6 +31,14 @@ public record TopicFilter(List<String> included, List<String> excluded)
                 .findFirst();
     }
 
+    /// Returns a warning for each pattern of `--exclude` that matches none of `topics`.
+    public List<String> exclusionWarnings(Collection<String> topics) {
+        return excluded.stream()
+                .filter(each -> topics.stream().noneMatch(topic -> matches(each, topic)))
+                .map(each -> "--exclude " + each + " matches no topic: check its spelling")
+                .toList();
+    }
+
     /// Returns `pattern` if it is well-formed.
     ///
     /// @throws IllegalArgumentException otherwise

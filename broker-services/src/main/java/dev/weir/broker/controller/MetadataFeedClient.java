@@ -31,6 +31,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -92,6 +93,7 @@ final class MetadataFeedClient implements AutoCloseable {
     private final Receiver receiver;
     private final ScheduledThreadPoolExecutor executor;
     private volatile @Nullable Feed feed;
+    private volatile @Nullable String refusal;
     private QuorumView view = QuorumView.getDefaultInstance();
     private final Map<Endpoint, Long> lastWarnedAtNs = new HashMap<>();
     private int attempts;
@@ -145,6 +147,12 @@ final class MetadataFeedClient implements AutoCloseable {
     boolean isReceiving() {
         var current = feed;
         return current != null && current.hasReceivedImage;
+    }
+
+    /// Returns the address and reason of the latest refusal that needs an operator, such as a wrong
+    /// cluster id. Thread-safe.
+    Optional<String> refusal() {
+        return Optional.ofNullable(refusal);
     }
 
     /// Returns the channel to the current voter for metadata history requests, or `null` if there
@@ -392,6 +400,9 @@ final class MetadataFeedClient implements AutoCloseable {
         @Override
         public void onError(Throwable failure) {
             var status = Status.fromThrowable(failure);
+            if (status.getCode() == Status.Code.FAILED_PRECONDITION) {
+                refusal = address + ": " + status.getDescription();
+            }
             schedule(() -> onFeedEnded(this, describe(status)), 0);
         }
 

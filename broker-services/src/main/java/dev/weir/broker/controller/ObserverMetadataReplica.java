@@ -23,6 +23,7 @@ import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -68,6 +69,11 @@ public final class ObserverMetadataReplica implements MetadataReplica, AutoClose
     /// Returns whether a voter that knows a leader is sending metadata.
     public boolean isReceiving() {
         return feed.isReceiving() && view.hasLeaderId();
+    }
+
+    /// Returns the address and reason of the latest refusal to send metadata to this node.
+    Optional<String> refusal() {
+        return feed.refusal();
     }
 
     /// Starts receiving metadata.

@@ -83,6 +83,14 @@ public final class SwitchableMetadataSource implements MetadataSource, AutoClose
         gateway.onPossibleLeaderChange();
     }
 
+    /// Returns the address and reason of the latest refusal to send metadata to this node, such as
+    /// a wrong cluster id. Empty on a voter.
+    public Optional<String> feedRefusal() {
+        return replica instanceof ObserverMetadataReplica observer
+                ? observer.refusal()
+                : Optional.empty();
+    }
+
     private MetadataReplica replica() {
         return Objects.requireNonNull(replica, "the metadata source has no replica yet");
     }

@@ -34,7 +34,7 @@ final class ConfigurationDocGenerator {
 
                 - The units for durations are `ms`, `s`, `m` (minutes), `h` and `d`.
                 - The units for sizes are `B`, `KiB`, `MiB`, `GiB` and `TiB`.
-                - The units for rates are `B`, `KiB`, `MiB` and `GiB`, and the decimal `kB`, `MB` and `GB`.
+                - The units for rates are `B`, `KiB`, `MiB` and `GiB`, and the decimal `kB` (or `KB`), `MB` and `GB`.
 
                 Ambiguous units such as `M` and `GB` are rejected. A value with a unit is converted and stored as a plain number, so
                 `retention.ms=7d` becomes `604800000`. Requests over the Kafka protocol cannot use units.

@@ -10,9 +10,9 @@ import java.util.regex.Pattern;
 /// is a base unit in which values are stored.
 ///
 /// Suffixes are case-sensitive and follow a whole number directly. Suffixes that have more than one
-/// common meaning (`M`, `GB`, `y`) are rejected. Rates are an exception: they accept `kB`, `MB` and
-/// `GB`, which are powers of 1000 as is usual for transfer rates, and the word `unlimited`.
-/// Thread-safe.
+/// common meaning (`M`, `GB`, `y`) are rejected. Rates are an exception: they accept `kB` (or
+/// `KB`), `MB` and `GB`, which are powers of 1000 as is usual for transfer rates, and the word
+/// `unlimited`. Thread-safe.
 public enum ConfigUnit {
     MILLISECONDS,
     SECONDS,
@@ -48,6 +48,8 @@ public enum ConfigUnit {
                     new Suffix("MB", 1_000_000),
                     new Suffix("KiB", 1L << 10),
                     new Suffix("kB", 1_000),
+                    // Only parsed: formatting takes the first suffix that fits.
+                    new Suffix("KB", 1_000),
                     new Suffix("B", 1));
 
     private static final String UNLIMITED = "unlimited";

@@ -25,6 +25,7 @@ class ConfigUnitTest {
         "replica.catchup.bytes.per.second, 20MB, 20000000",
         "replica.catchup.bytes.per.second, unlimited, 9223372036854775807",
         "leader.replication.throttled.rate, 500kB, 500000",
+        "leader.replication.throttled.rate, 500KB, 500000",
         "leader.imbalance.check.interval.seconds, 5m, 300",
         "cleanup.policy, 7d, 7d"
     })

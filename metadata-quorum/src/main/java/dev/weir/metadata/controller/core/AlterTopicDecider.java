@@ -54,7 +54,7 @@ final class AlterTopicDecider {
             if (replicationFactor > brokers.size()
                     || !DecisionContext.isActive(brokers.getFirst())) {
                 return CreateTopicDecider.rejectReplicationFactor(
-                        "the topic's replication factor " + replicationFactor, brokers);
+                        "the topic's replication factor " + replicationFactor, context);
             }
             var placer = new ReplicaPlacer(context.image(), brokers, topic.partitions());
             added =

@@ -7,6 +7,7 @@ import dev.weir.metadata.config.TopicReplicationConfig;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.ControllerCommand.CreateTopic;
 import dev.weir.metadata.image.BrokerState;
+import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.MetadataRecord;
@@ -82,7 +83,7 @@ final class CreateTopicDecider {
                         && replicationFactor <= brokers.size()
                         && DecisionContext.isActive(brokers.getFirst());
         if (!isPossible) {
-            return rejectReplicationFactor("replication factor " + replicationFactor, brokers);
+            return rejectReplicationFactor("replication factor " + replicationFactor, context);
         }
         var placer = new ReplicaPlacer(context.image(), brokers);
         return create(
@@ -111,12 +112,36 @@ final class CreateTopicDecider {
     /// Returns the rejection for a replication factor that the brokers cannot satisfy.
     ///
     /// @param requested describes the replication factor; becomes the start of the message
-    static ControllerDecision rejectReplicationFactor(String requested, List<BrokerState> brokers) {
+    static ControllerDecision rejectReplicationFactor(String requested, DecisionContext context) {
+        var brokers = context.usableBrokers();
         var activeCount = brokers.stream().filter(DecisionContext::isActive).count();
         var liveSuffix = activeCount < brokers.size() ? ", " + activeCount + " of them live" : "";
         return ControllerDecision.reject(
                 Code.INVALID_REPLICATION_FACTOR,
-                requested + " is not possible with " + brokers.size() + " brokers" + liveSuffix);
+                requested
+                        + " is not possible with "
+                        + brokers.size()
+                        + " brokers"
+                        + liveSuffix
+                        + leavingSuffix(context.image().brokers()));
+    }
+
+    private static String leavingSuffix(BrokersImage brokers) {
+        var leaving =
+                brokers.all().stream()
+                        .map(BrokerState::nodeId)
+                        .filter(node -> brokers.membership(node).isLeaving())
+                        .map(String::valueOf)
+                        .toList();
+        return switch (leaving.size()) {
+            case 0 -> "";
+            case 1 ->
+                    "; node " + leaving.getFirst() + " is being decommissioned and does not count";
+            default ->
+                    "; nodes "
+                            + String.join(", ", leaving)
+                            + " are being decommissioned and do not count";
+        };
     }
 
     /// Assigns replicas to `partitions` new partitions. Returns their states, or an empty list if a

@@ -39,11 +39,7 @@ final class MembershipDecider {
                                     != ControllerCommand.MembershipChange.CANCEL_DECOMMISSION;
             return isRepeated
                     ? UNCHANGED
-                    : ControllerDecision.reject(
-                            Code.UNKNOWN_BROKER,
-                            "there is no node "
-                                    + nodeId
-                                    + "; 'weir cluster describe' lists the nodes");
+                    : ControllerDecision.reject(Code.UNKNOWN_BROKER, "there is no node " + nodeId);
         }
         return switch (command.change()) {
             case FINISH_JOIN ->
