@@ -430,7 +430,7 @@ final class SimNodeStorage implements PartitionRegistry {
     /// Returns the faulty replicas to report to the controller.
     SortedMap<TopicIdPartition, ReplicaFault> faults() {
         var faults = new TreeMap<TopicIdPartition, ReplicaFault>();
-        offline.forEach(id -> faults.put(id, ReplicaFault.OFFLINE));
+        offline.forEach(id -> faults.put(id, ReplicaFault.LOST));
         open.values()
                 .forEach(
                         partition ->
