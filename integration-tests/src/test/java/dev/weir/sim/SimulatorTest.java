@@ -89,6 +89,14 @@ class SimulatorTest {
         assertThat(SimulationScenario.CLUSTER.run(862, false).violation()).isNull();
     }
 
+    /// In seed 2919, a member of the ELR cannot open its log. In seed 5649, the last batch of a log
+    /// has both a corrupt length and corrupt records.
+    @ParameterizedTest
+    @ValueSource(longs = {2919, 5649})
+    void corruptReplicasAreRestoredInRegressionSeeds(long seed) {
+        assertThat(SimulationScenario.CLUSTER.run(seed, false).violation()).isNull();
+    }
+
     /// Continues after the seeds of the tests above.
     @ParameterizedTest
     @CsvSource({"CLUSTER, 171, 700", "GROUPS, 201, 800", "CLASSIC, 201, 300"})

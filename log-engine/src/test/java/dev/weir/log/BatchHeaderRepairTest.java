@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
+import static dev.weir.record.RecordBatchFormat.ATTRIBUTES_POSITION;
 import static dev.weir.record.RecordBatchFormat.BATCH_LENGTH_POSITION;
 import static dev.weir.record.RecordBatchFormat.CRC_POSITION;
 import static dev.weir.record.RecordBatchFormat.HEADER_BYTES;
@@ -128,6 +129,41 @@ class BatchHeaderRepairTest {
                 var log = LogFixture.log(directory)) {
             assertThat(log.logEndOffset()).isEqualTo(2 * BATCHES);
             assertThat(LogFixture.batches(log, 10, 10_000)).isEqualTo(written.subList(5, BATCHES));
+        }
+    }
+
+    /// With a wrong length, the batch could never be repaired, and it would hide the flushed
+    /// batches that follow it. The second flip hits a value, a record's length or the compression
+    /// codec.
+    @Test
+    void corruptBatchAtRecoveryPointIsKeptOnlyWithItsOriginalLength() {
+        for (int at : List.of(BATCH_BYTES - 2, HEADER_BYTES, ATTRIBUTES_POSITION + 1)) {
+            for (var bit = 2 * Byte.SIZE; bit < Integer.SIZE; bit++) {
+                // Without readable records, a final zero byte looks like preallocated space.
+                if (at == BATCH_BYTES - 2 || bit != 3 * Byte.SIZE) {
+                    assertOpenFails(checkpointed, BATCHES - 1, bit, at);
+                }
+                assertOpenFails(flushed, CHECKPOINTED_BATCHES - 1, bit, at);
+            }
+        }
+        var disk = flipped(checkpointed, BATCHES - 1, (BATCH_BYTES - 2) * Byte.SIZE);
+        try (var directory = fixture.on(disk).open();
+                var log = LogFixture.log(directory)) {
+            assertThat(log.logEndOffset()).isEqualTo(2 * BATCHES);
+        }
+    }
+
+    private void assertOpenFails(SimulatedDisk intact, int batch, int lengthBit, int otherByte) {
+        var disk = flipped(intact, batch, BATCH_LENGTH_POSITION * Byte.SIZE + lengthBit);
+        flip(disk, batch * BATCH_BYTES + otherByte, 0);
+        try (var directory = fixture.on(disk).open()) {
+            assertThatThrownBy(
+                            () -> LogFixture.log(directory).close(),
+                            "length bit %d and byte %d of batch %d",
+                            lengthBit,
+                            otherByte,
+                            batch)
+                    .isInstanceOf(LogException.CorruptLogException.class);
         }
     }
 

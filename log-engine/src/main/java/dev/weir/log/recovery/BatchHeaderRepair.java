@@ -3,6 +3,7 @@ package dev.weir.log.recovery;
 
 import static dev.weir.record.RecordBatchFormat.BASE_OFFSET_POSITION;
 import static dev.weir.record.RecordBatchFormat.BATCH_LENGTH_POSITION;
+import static dev.weir.record.RecordBatchFormat.COMPRESSION_MASK;
 import static dev.weir.record.RecordBatchFormat.CRC_POSITION;
 import static dev.weir.record.RecordBatchFormat.HEADER_BYTES;
 import static dev.weir.record.RecordBatchFormat.MAGIC;
@@ -21,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 
 /// Repairs single-bit corruption in the batch header fields that the batch CRC does not cover: the
 /// base offset, length, leader epoch and magic byte.
@@ -36,6 +38,8 @@ import java.util.OptionalInt;
 ///
 /// Not thread-safe.
 final class BatchHeaderRepair {
+
+    private static final int MAX_VARINT_BYTES = 5;
 
     private final BufferedBatchReader window;
     private final long fileBytes;
@@ -126,6 +130,51 @@ final class BatchHeaderRepair {
                 .map(bytes -> bytes.put(0, header, 0, HEADER_BYTES))
                 .filter(bytes -> RecordBatch.at(bytes, 0).computeCrc() == batch.crc())
                 .map(_ -> batch);
+    }
+
+    /// Returns whether the file confirms the length of a batch with an invalid CRC. The lengths of
+    /// its records decide if they can be read. Otherwise the batch must end at a boundary, and must
+    /// not do so with one bit of its length cleared. That test misses a length that omits only
+    /// trailing zeros of the file's last batch, which hides no other batch.
+    boolean isLengthConfirmed(long position, RecordBatch header) {
+        var end = position + header.sizeBytes();
+        var recordsEnd = recordsEnd(position, header);
+        if (recordsEnd.isPresent()) {
+            return recordsEnd.getAsLong() == end;
+        }
+        for (var bits = header.batchLength(); bits != 0; bits &= bits - 1) {
+            var shorter = end - Integer.lowestOneBit(bits);
+            if (shorter >= position + HEADER_BYTES && isBoundary(shorter)) {
+                return false;
+            }
+        }
+        return isBoundary(end);
+    }
+
+    /// Returns the position after a batch's last record, according to the records' own lengths.
+    /// Returns empty if the batch is compressed or a length is invalid.
+    private OptionalLong recordsEnd(long position, RecordBatch header) {
+        if ((header.attributes() & COMPRESSION_MASK) != 0) {
+            return OptionalLong.empty();
+        }
+        var at = position + HEADER_BYTES;
+        for (var i = 0; i < header.recordCount(); i++) {
+            // A record starts with its length, as a zigzag varint.
+            var bytes = window.copy(at, MAX_VARINT_BYTES).orElse(null);
+            if (bytes == null) {
+                return OptionalLong.empty();
+            }
+            var zigzag = 0L;
+            var count = 0;
+            do {
+                zigzag |= (bytes.get(count) & 0x7fL) << (7 * count);
+            } while (bytes.get(count++) < 0 && count < MAX_VARINT_BYTES);
+            at += count + (zigzag >> 1);
+            if (zigzag == 0 || (zigzag & 1) != 0 || at > fileBytes) {
+                return OptionalLong.empty();
+            }
+        }
+        return OptionalLong.of(at);
     }
 
     /// Returns whether a batch could end at this position. This cheap test avoids computing most

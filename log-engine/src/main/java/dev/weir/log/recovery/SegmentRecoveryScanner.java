@@ -257,7 +257,7 @@ final class SegmentRecoveryScanner {
         var badCrc =
                 check instanceof BatchValidationResult.Malformed(var field, _)
                         && field.equals("crc");
-        var corrupt = badCrc ? skippableCorruptBatch() : null;
+        var corrupt = badCrc ? skippableCorruptBatch(end) : null;
         if (corrupt == null) {
             return result(badCrc ? ContentState.BAD_CRC : ContentState.TORN, check.toString());
         }
@@ -298,7 +298,7 @@ final class SegmentRecoveryScanner {
     /// Returns the header of a durable batch with a wrong CRC if its extent is certain, because it
     /// ends at the next batch or at the recovery point. Otherwise returns `null`. Such a batch
     /// stays in the log and is never served, so that the intact batches around it remain available.
-    private @Nullable RecordBatch skippableCorruptBatch() {
+    private @Nullable RecordBatch skippableCorruptBatch(@Nullable Entry end) {
         if (!(window.headerAt(position) instanceof BatchValidationResult.Valid)) {
             return null;
         }
@@ -314,7 +314,13 @@ final class SegmentRecoveryScanner {
         if (next != null && next.baseOffset() == batch.nextOffset()) {
             return isEpochKnown || batch.leaderEpoch() <= next.leaderEpoch() ? batch : null;
         }
-        return batch.nextOffset() == request.recoveryPoint() ? batch : null;
+        if (batch.nextOffset() != request.recoveryPoint()) {
+            return null;
+        }
+        // The recovery point confirms the offsets, but not the length. A wrong length would hide
+        // the following batches, and no replica's copy would fit the range.
+        var isAtRecordedEnd = end != null && end.position() == nextPosition;
+        return isAtRecordedEnd || headerRepair.isLengthConfirmed(position, batch) ? batch : null;
     }
 
     /// Returns the header at a position, repaired if necessary, or `null` if it cannot be repaired.
