@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
 
 /// Checks the replication invariants of one partition. It records what was committed and
@@ -34,7 +35,7 @@ final class PartitionInvariantChecker {
 
     private final Map<Integer, Integer> leaders = new HashMap<>();
     private final Map<Integer, Long> epochStarts = new HashMap<>();
-    private final Map<Integer, List<Integer>> isrByPartitionEpoch = new HashMap<>();
+    private final Map<Integer, PartitionState> statesByPartitionEpoch = new HashMap<>();
     private final Map<Integer, Integer> offsetOfRecord = new HashMap<>();
     private final Map<Long, Integer> lastSequences = new HashMap<>();
     private final Map<Integer, Integer> acknowledged = new HashMap<>();
@@ -92,8 +93,14 @@ final class PartitionInvariantChecker {
         syncShadow(replica, local);
         // A replica may commit records and then lose its leadership in the same turn.
         var wasLeading = replica.isLeading;
+        var soleLeaderEpoch = soleLeaderEpochWithinTurn(replica, status);
         checkRoles(replica, status);
-        checkHighWatermark(replica, status, wasLeading || replica.isLeading);
+        checkHighWatermark(
+                replica,
+                status,
+                wasLeading || replica.isLeading
+                        ? OptionalInt.of(status.leaderEpoch())
+                        : soleLeaderEpoch);
         if (replica.start > committed.end()) {
             fail(
                     "G",
@@ -102,6 +109,26 @@ final class PartitionInvariantChecker {
                             + " removed uncommitted records; its log starts at "
                             + replica.start);
         }
+    }
+
+    /// Returns the leader epoch of a state that the replica passed through since the last check,
+    /// and in which it could commit without any acknowledgement. A node that resumes after a pause
+    /// applies several states in one turn, so it can gain and lose the leadership between checks.
+    private OptionalInt soleLeaderEpochWithinTurn(
+            ShadowReplicaLog replica, PartitionStatus status) {
+        if (replica.partitionEpoch < 0) {
+            return OptionalInt.empty();
+        }
+        for (int epoch = replica.partitionEpoch + 1; epoch < status.partitionEpoch(); epoch++) {
+            var passed = statesByPartitionEpoch.get(epoch);
+            if (passed != null
+                    && passed.leader().equals(OptionalInt.of(replica.nodeId))
+                    && passed.isr().equals(List.of(replica.nodeId))
+                    && passed.elr().isEmpty()) {
+                return OptionalInt.of(passed.leaderEpoch());
+            }
+        }
+        return OptionalInt.empty();
     }
 
     private void syncShadow(ShadowReplicaLog replica, LocalPartition local) {
@@ -203,7 +230,8 @@ final class PartitionInvariantChecker {
                     "node " + replica.nodeId + " went back to an older leader or partition epoch");
         }
         if (status.partitionEpoch() != replica.partitionEpoch && status.partitionEpoch() >= 0) {
-            var isr = isrByPartitionEpoch.get(status.partitionEpoch());
+            var applied = statesByPartitionEpoch.get(status.partitionEpoch());
+            var isr = applied == null ? null : applied.isr();
             if (isr == null || !isr.equals(status.isr())) {
                 fail(
                         "S",
@@ -266,8 +294,10 @@ final class PartitionInvariantChecker {
         }
     }
 
+    /// @param commitEpoch the leader epoch in which the replica may have committed records since
+    ///   the last check, if any
     private void checkHighWatermark(
-            ShadowReplicaLog replica, PartitionStatus status, boolean wasLeading) {
+            ShadowReplicaLog replica, PartitionStatus status, OptionalInt commitEpoch) {
         long now = status.highWatermark();
         if (now > replica.length) {
             fail("C", "node " + replica.nodeId + ": high watermark " + now + " beyond its log end");
@@ -297,13 +327,13 @@ final class PartitionInvariantChecker {
                                     + offset);
                     return;
                 }
-            } else if (!wasLeading) {
+            } else if (commitEpoch.isEmpty()) {
                 fail(
                         "D",
                         "node " + replica.nodeId + ": high watermark beyond the committed records");
                 return;
             } else {
-                commit(replica, status.leaderEpoch(), offset);
+                commit(replica, commitEpoch.getAsInt(), offset);
             }
         }
         replica.highWatermark = now;
@@ -375,7 +405,7 @@ final class PartitionInvariantChecker {
     void onStateCommitted(PartitionState next) {
         var last = state;
         state = next;
-        isrByPartitionEpoch.put(next.partitionEpoch(), next.isr());
+        statesByPartitionEpoch.put(next.partitionEpoch(), next);
         if (last != null) {
             if (next.leader().isPresent() && next.leaderEpoch() > last.leaderEpoch()) {
                 counters.elections++;

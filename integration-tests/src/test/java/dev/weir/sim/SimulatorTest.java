@@ -97,6 +97,13 @@ class SimulatorTest {
         assertThat(SimulationScenario.CLUSTER.run(seed, false).violation()).isNull();
     }
 
+    /// In seed 8397, a paused node becomes the only replica, commits its log and loses the
+    /// leadership, all in the turn in which it resumes.
+    @Test
+    void leadershipWithinOneTurnMayCommit() {
+        assertThat(SimulationScenario.CLUSTER.run(8397, false).violation()).isNull();
+    }
+
     /// Continues after the seeds of the tests above.
     @ParameterizedTest
     @CsvSource({"CLUSTER, 171, 700", "GROUPS, 201, 800", "CLASSIC, 201, 300"})
