@@ -70,6 +70,8 @@ final class Payload {
         for (var jar : jars) {
             entriesOf(jar).forEach((name, bytes) -> add(merged, name, bytes, jar));
         }
+        // Ratis bundles 3 MB of BoringSSL, which Weir never loads.
+        merged.keySet().removeIf(name -> name.contains("tcnative") && name.endsWith(".so"));
         moveNatives(merged, natives);
         OldClasses.addStackMaps(merged);
         try (var out = new ZipOutputStream(Files.newOutputStream(target))) {
