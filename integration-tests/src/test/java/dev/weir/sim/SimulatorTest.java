@@ -90,9 +90,10 @@ class SimulatorTest {
     }
 
     /// In seed 2919, a member of the ELR cannot open its log. In seed 5649, the last batch of a log
-    /// has both a corrupt length and corrupt records.
+    /// has both a corrupt length and corrupt records. In seed 9819, a truncation reads such a
+    /// batch.
     @ParameterizedTest
-    @ValueSource(longs = {2919, 5649})
+    @ValueSource(longs = {2919, 5649, 9819})
     void corruptReplicasAreRestoredInRegressionSeeds(long seed) {
         assertThat(SimulationScenario.CLUSTER.run(seed, false).violation()).isNull();
     }

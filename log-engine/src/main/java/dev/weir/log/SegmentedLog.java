@@ -10,6 +10,7 @@ import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.recovery.LogMetadataFileWriter;
 import dev.weir.log.recovery.SegmentRepair;
 import dev.weir.log.salvage.DeletedSegmentRestorer;
+import dev.weir.log.segment.BatchLengthRepair;
 import dev.weir.log.segment.BufferedBatchReader;
 import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.PartitionFiles;
@@ -444,8 +445,10 @@ final class SegmentedLog {
     }
 
     private boolean repairHeaders(LogSegment segment) {
-        return SegmentRepair.repair(
-                files, segment, epochs, durableEndOffset, config.indexIntervalBytes());
+        var isRepaired =
+                SegmentRepair.repair(
+                        files, segment, epochs, durableEndOffset, config.indexIntervalBytes());
+        return BatchLengthRepair.repair(files.context(), segment) || isRepaired;
     }
 
     /// Removes all segments and restarts the log at `startOffset` with the given state. Blocks on

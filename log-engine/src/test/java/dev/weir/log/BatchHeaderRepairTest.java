@@ -196,6 +196,27 @@ class BatchHeaderRepairTest {
     }
 
     @Test
+    void truncatesOpenLogNextToBatchWithCorruptLengthAndRecords() {
+        for (int batch = 6; batch <= 7; batch++) {
+            for (int bit = 0; bit < Integer.SIZE; bit++) {
+                var disk = checkpointed.crashed(CrashPolicy.all());
+                try (var directory = fixture.on(disk).open();
+                        var log = LogFixture.log(directory)) {
+                    int length = batch * BATCH_BYTES + BATCH_LENGTH_POSITION;
+                    flip(disk, length + bit / Byte.SIZE, bit % Byte.SIZE);
+                    flip(disk, (batch + 1) * BATCH_BYTES - 2, 0);
+
+                    assertThat(log.truncateTo(14)).isEqualTo(14);
+
+                    // Undoing the second flip stands in for the repair from another replica.
+                    flip(disk, (batch + 1) * BATCH_BYTES - 2, 0);
+                    assertThat(LogFixture.batches(log, 0, 10_000)).isEqualTo(written.subList(0, 7));
+                }
+            }
+        }
+    }
+
+    @Test
     void truncationEndsAtRequestedOffsetDespiteCorruptHeaderOnEitherSide() {
         for (int batch = 6; batch <= 7; batch++) {
             for (int bit = 0; bit < HEADER_BYTES * Byte.SIZE; bit++) {
