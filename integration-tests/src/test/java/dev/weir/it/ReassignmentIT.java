@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.api.v1.Reassignment;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+import dev.weir.common.TopicIdPartition;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -16,8 +17,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 
 /// Reassigns a partition under load, on four nodes. `-Dreassignment.kills=N` sets the number of
 /// nodes that are killed.
@@ -99,7 +102,12 @@ class ReassignmentIT {
         cluster.restart(victim);
         setThrottle(cluster, "100MB");
         awaitReplicas(target, client);
-        var replica = client.admin().describeTopic(TOPIC).id() + "-0";
+        var hex = client.admin().describeTopic(TOPIC).id();
+        var topicId =
+                new UUID(
+                        HexFormat.fromHexDigitsToLong(hex, 0, 16),
+                        HexFormat.fromHexDigitsToLong(hex, 16, 32));
+        var replica = new TopicIdPartition(topicId, 0).directoryName();
         assertThat(cluster.node(target.getFirst()).dataDir().resolve(replica)).isDirectory();
         AwaitCondition.until(
                 "node " + source + " deletes its replica",
