@@ -120,8 +120,8 @@ final class ReassignmentMutations {
                             "cancels without a live original replica in the ISR",
                             "K5",
                             "ReassignmentValidator",
-                            "return dependsOnAdded",
-                            "return dependsOnAdded && original.isEmpty()"),
+                            "return addedMayHaveRecords && !hasLiveOriginal",
+                            "return addedMayHaveRecords && original.isEmpty()"),
                     inController(
                             "a cancel drops added replicas that have all committed records",
                             "K3 BROKEN",
