@@ -19,7 +19,7 @@ final class OutdatedCandidateDetector {
 
     private static final Logger LOG = LoggerFactory.getLogger(OutdatedCandidateDetector.class);
 
-    /// The time that the candidate gets to win with the votes of others.
+    /// The delay before the check, because the other voters may still elect the candidate.
     private static final long DELAY_MS = 300;
 
     private final RatisMetadataLog log;
