@@ -91,9 +91,9 @@ class SimulatorTest {
 
     /// In seed 2919, a member of the ELR cannot open its log. In seed 5649, the last batch of a log
     /// has both a corrupt length and corrupt records. In seed 9819, a truncation reads such a
-    /// batch.
+    /// batch. In seed 17390, the last deleted batch has a corrupt base offset.
     @ParameterizedTest
-    @ValueSource(longs = {2919, 5649, 9819})
+    @ValueSource(longs = {2919, 5649, 9819, 17390})
     void corruptReplicasAreRestoredInRegressionSeeds(long seed) {
         assertThat(SimulationScenario.CLUSTER.run(seed, false).violation()).isNull();
     }

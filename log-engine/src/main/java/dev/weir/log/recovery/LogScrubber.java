@@ -268,47 +268,61 @@ public final class LogScrubber {
             return true;
         }
 
+        /// Returns a copy of a range, which is in the buffer. No replica serves the batches below
+        /// the log start offset, so those are the local ones. Their headers may be corrupt, so
+        /// their extent follows from the size of the other batches.
         private Optional<ByteBuffer> copy(ChecksummedBatchRange part) {
+            var served = readServedBatches(part).orElse(null);
+            if (served == null) {
+                return Optional.empty();
+            }
+            int deletedBytes = part.sizeBytes() - served.remaining();
+            if (deletedBytes == 0) {
+                return Optional.of(served);
+            }
+            if (part.from().offset() >= options.startOffset() || deletedBytes > buffer.limit()) {
+                return Optional.empty();
+            }
             var copy = ByteBuffer.allocate(part.sizeBytes());
-            var offset = copyBatchesBelowStart(part.from().offset(), copy);
-            while (copy.hasRemaining()) {
+            copy.put(buffer.slice(0, deletedBytes)).put(served).flip();
+            part.restoreDeletedHeader(options.startOffset(), copy, deletedBytes);
+            return Optional.of(copy);
+        }
+
+        /// Reads the batches of a range that end above the log start offset from other replicas.
+        private Optional<ByteBuffer> readServedBatches(ChecksummedBatchRange part) {
+            var served = ByteBuffer.allocate(part.sizeBytes());
+            long endOffset = part.to().offset();
+            for (long offset = part.from().offset();
+                    offset < endOffset && served.hasRemaining(); ) {
                 // A batch can contain the start offset, and replicas reject offsets below it.
                 long readOffset = Math.max(offset, options.startOffset());
-                var read = options.repairReader().read(readOffset, copy.remaining()).orElse(null);
-                var next = read == null ? offset : appendValidBatches(read, offset, copy);
+                var read = options.repairReader().read(readOffset, served.remaining()).orElse(null);
+                long next =
+                        read == null ? offset : appendValidBatches(read, offset, endOffset, served);
                 if (next == offset) {
                     return Optional.empty();
                 }
                 offset = next;
             }
-            return Optional.of(copy.flip());
+            return Optional.of(served.flip());
         }
 
-        /// Copies the local batches below the log start offset, which no replica serves, and
-        /// returns the offset after them.
-        private long copyBatchesBelowStart(long offset, ByteBuffer copy) {
-            var next = offset;
-            for (var at = 0;
-                    BatchValidator.checkStoredHeader(buffer, at, buffer.limit() - at)
-                                    instanceof BatchValidationResult.Valid(var batch)
-                            && batch.baseOffset() >= next
-                            && batch.nextOffset() <= options.startOffset();
-                    at += batch.sizeBytes()) {
-                copy.put(batch.bytes());
-                next = batch.nextOffset();
-            }
-            return next;
-        }
-
-        /// Appends the valid batches of `read` that fit to `copy`. Returns the next offset to read,
-        /// which is `offset` if none was appended.
-        private long appendValidBatches(ByteBuffer read, long offset, ByteBuffer copy) {
+        /// Appends the valid batches of `read` below `endOffset` that fit to `copy`. Returns the
+        /// next offset to read, which is `offset` if `read` has no usable batch.
+        private long appendValidBatches(
+                ByteBuffer read, long offset, long endOffset, ByteBuffer copy) {
             var next = offset;
             for (var at = read.position(); at < read.limit(); ) {
                 if (!(BatchValidator.checkStored(read, at, read.limit() - at)
                                 instanceof BatchValidationResult.Valid(var batch))
-                        || batch.baseOffset() < next
-                        || batch.sizeBytes() > copy.remaining()) {
+                        || batch.baseOffset() < next) {
+                    return next;
+                }
+                if (batch.baseOffset() >= endOffset) {
+                    return endOffset;
+                }
+                if (batch.sizeBytes() > copy.remaining()) {
                     return next;
                 }
                 copy.put(batch.bytes());

@@ -4,6 +4,7 @@ package dev.weir.log.segment;
 import dev.weir.log.segment.SegmentIndex.Entry;
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
+import dev.weir.record.RecordBatchFormat;
 import dev.weir.record.RecordBatches;
 
 import java.nio.ByteBuffer;
@@ -75,6 +76,37 @@ public record ChecksummedBatchRange(Entry from, Entry to) {
     /// They are deleted, so no reader gets them and no replica serves a copy of them.
     public boolean isIntactFrom(long startOffset, ByteBuffer bytes) {
         return bytes.remaining() == sizeBytes() && matches(bytes.slice(), startOffset);
+    }
+
+    /// Corrects one flipped bit in the headers of the deleted batches at the start of `bytes`, if
+    /// that makes the range intact from `startOffset`. Otherwise leaves `bytes` unchanged.
+    ///
+    /// The chained checksum verifies the remaining batches only together with these headers, and no
+    /// replica serves a copy of them.
+    ///
+    /// @param bytes the content of this range, at position 0
+    /// @param deletedBytes the size of the batches that end at or below `startOffset`
+    public void restoreDeletedHeader(long startOffset, ByteBuffer bytes, int deletedBytes) {
+        if (isIntactFrom(startOffset, bytes)) {
+            return;
+        }
+        for (var at = 0; at <= deletedBytes - RecordBatchFormat.HEADER_BYTES; ) {
+            for (var bit = 0; bit < RecordBatchFormat.HEADER_BYTES * Byte.SIZE; bit++) {
+                int position = at + bit / Byte.SIZE;
+                byte stored = bytes.get(position);
+                bytes.put(position, (byte) (stored ^ 1 << bit % Byte.SIZE));
+                // The first test is much cheaper, and rejects nearly all candidates.
+                if (hasIntactHeaders(bytes) && isIntactFrom(startOffset, bytes)) {
+                    return;
+                }
+                bytes.put(position, stored);
+            }
+            if (!(BatchValidator.checkStoredHeader(bytes, at, deletedBytes - at)
+                    instanceof BatchValidationResult.Valid(var batch))) {
+                return;
+            }
+            at += batch.sizeBytes();
+        }
     }
 
     /// Returns whether the index has the correct maximum timestamp for `batches`, the content of

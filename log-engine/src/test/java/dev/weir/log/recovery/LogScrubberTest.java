@@ -161,6 +161,42 @@ class LogScrubberTest {
     }
 
     @Test
+    void scrubRestoresCorruptHeaderOfDeletedBatchThatSharesChecksumWithLiveBatches() {
+        try (var intactDirectory = fixture.on(intact.crashed(CrashPolicy.all())).open();
+                var copy = LogFixture.log(intactDirectory)) {
+            var batches = LogFixture.batches(copy, 0, 1_000);
+            var at = 0;
+            for (var deleted : batches.subList(0, 3)) {
+                long start = RecordBatch.at(deleted, 0).nextOffset();
+                int end = at + deleted.remaining();
+                LogScrubber.RepairReader fromStart =
+                        (offset, maxBytes) ->
+                                offset < start
+                                        ? Optional.empty()
+                                        : repairReaderOf(copy).read(offset, maxBytes);
+                var expected = LogFixture.batches(copy, start, 1_000);
+                for (var i = 0; i < RecordBatchFormat.HEADER_BYTES; i++) {
+                    var corrupt = intact.crashed(CrashPolicy.all());
+                    try (var directory = fixture.on(corrupt).open();
+                            var log = LogFixture.log(directory)) {
+                        var path = allSegments(corrupt).getFirst();
+                        corrupt.corrupt(path, at + i, 1 << (i + start) % Byte.SIZE);
+                        // The batch's own CRC cannot help, and the next batch needs a repair too.
+                        corrupt.corrupt(path, end - 1, 1);
+                        corrupt.corrupt(path, end + RecordBatchFormat.CRC_POSITION, 0xff);
+
+                        scrubAll(log, fromStart, start);
+
+                        assertThat(log.scrub().isCorrupt()).as("byte %d", at + i).isFalse();
+                        assertThat(LogFixture.batches(log, start, 1_000)).isEqualTo(expected);
+                    }
+                }
+                at = end;
+            }
+        }
+    }
+
+    @Test
     void scrubRepairsTimestampThatRecoveryTookFromCorruptBatch() {
         var stopped = diskAfterProcessCrash();
         var corrupt = stopped.crashed(CrashPolicy.all());
