@@ -127,7 +127,8 @@ final class SimOperator {
     }
 
     /// Restores the plan's `min.insync.replicas`, so that any two replicas suffice for recovery.
-    /// Retries until the change is committed.
+    /// Retries until the change is committed, and keeps checking while an earlier request may still
+    /// overwrite it.
     void restoreMinInsync() {
         var minInsync = Integer.toString(simulation.plan().minInsync());
         var now =
@@ -136,8 +137,11 @@ final class SimOperator {
                         .reference()
                         .configs()
                         .resolve(simulation.topicId(), "min.insync.replicas");
-        if (!now.equals(Optional.of(minInsync))) {
+        var isRestored = now.equals(Optional.of(minInsync));
+        if (!isRestored) {
             set("min.insync.replicas", minInsync, this::traceOutcome);
+        }
+        if (!isRestored || !pendingMinInsync.isEmpty()) {
             engine.schedule(RETRY_MS, "settle", this::restoreMinInsync);
         }
     }

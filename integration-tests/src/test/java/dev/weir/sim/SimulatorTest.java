@@ -89,6 +89,15 @@ class SimulatorTest {
         assertThat(SimulationScenario.CLUSTER.run(862, false).violation()).isNull();
     }
 
+    /// In seed 15677, a request for `min.insync.replicas=1` commits just after the faults end. With
+    /// that value, only an operator could replace the leader that is then restored from an old
+    /// copy.
+    @Test
+    @Tag("long")
+    void minInsyncIsRestoredAfterLateChange() {
+        assertThat(SimulationScenario.CLUSTER.run(15677, false).violation()).isNull();
+    }
+
     /// In seed 2919, a member of the ELR cannot open its log. In seed 5649, the last batch of a log
     /// has both a corrupt length and corrupt records. In seed 9819, a truncation reads such a
     /// batch. In seed 17390, the last deleted batch has a corrupt base offset.
