@@ -34,11 +34,12 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /// Tests the Java client over a throttled link on which one record takes several seconds. The
@@ -117,10 +118,39 @@ class SlowClientLinkTest {
 
     @Test
     void groupMemberKeepsItsStreamDuringSlowDownload() {
+        downloadAsMember(() -> {});
+    }
+
+    @Test
+    @Tag("long")
+    void groupMemberKeepsItsStreamWhenSlowDownloadStallsAtProbeDeadline() {
+        var probes = new AtomicInteger();
+
+        downloadAsMember(
+                () -> {
+                    if (probes.getAndIncrement() == 0) {
+                        link.pauseAfter(Duration.ofMillis(400), Duration.ofMillis(900));
+                    }
+                });
+
+        assertThat(probes).hasPositiveValue();
+    }
+
+    /// @param onProbe called when the member probes its node
+    private void downloadAsMember(Runnable onProbe) {
         var calls = new ConcurrentLinkedQueue<String>();
+        Consumer<String> onCall =
+                method -> {
+                    calls.add(method);
+                    // The reader sends the same call from the polling thread.
+                    if (method.equals("GetServerInfo")
+                            && Thread.currentThread().getName().equals("weir-consumer")) {
+                        onProbe.run();
+                    }
+                };
         try (var member =
                         WeirClient.withChannelFactory(
-                                config(link.address()), to -> recording(to, calls));
+                                config(link.address()), to -> recording(to, onCall));
                 var consumer = member.consumer(ConsumerConfig.of(topic, topic))) {
             write(1);
             assertThat(next(consumer::poll).offset()).isZero();
@@ -195,8 +225,8 @@ class SlowClientLinkTest {
         return ConnectionConfig.of(address).withRouting(LeaderRouting.VIA_BOOTSTRAP);
     }
 
-    /// Opens a channel that adds the name of each called method to `calls`.
-    private static ManagedChannel recording(String address, Collection<String> calls) {
+    /// Opens a channel that passes the name of each called method to `onCall`.
+    private static ManagedChannel recording(String address, Consumer<String> onCall) {
         return NodeAddress.parse(address)
                 .channelBuilder(LargeHttp2Frames.wrap(InsecureChannelCredentials.create()))
                 .intercept(
@@ -206,7 +236,7 @@ class SlowClientLinkTest {
                                     MethodDescriptor<Q, R> method,
                                     CallOptions options,
                                     Channel next) {
-                                calls.add(method.getBareMethodName());
+                                onCall.accept(method.getBareMethodName());
                                 return next.newCall(method, options);
                             }
                         })

@@ -37,6 +37,17 @@ public final class ThrottlingProxy implements AutoCloseable {
     private volatile boolean isAccepting = true;
     private volatile long stallAtBytes = Long.MAX_VALUE;
     private volatile Duration stall = Duration.ZERO;
+    private volatile Pause pause = new Pause(System.nanoTime(), 0);
+
+    private record Pause(long startNs, long durationNs) {
+        void await() {
+            long elapsedNs = System.nanoTime() - startNs;
+            while (elapsedNs >= 0 && elapsedNs < durationNs) {
+                LockSupport.parkNanos(durationNs - elapsedNs);
+                elapsedNs = System.nanoTime() - startNs;
+            }
+        }
+    }
 
     /// Starts a proxy without a limit.
     public ThrottlingProxy(int targetPort) {
@@ -67,6 +78,11 @@ public final class ThrottlingProxy implements AutoCloseable {
     public void stallAfter(long bytes, Duration duration) {
         stall = duration;
         stallAtBytes = bytes;
+    }
+
+    /// Delivers nothing on any connection for `duration`, starting `delay` from now.
+    public void pauseAfter(Duration delay, Duration duration) {
+        pause = new Pause(System.nanoTime() + delay.toNanos(), duration.toNanos());
     }
 
     /// Makes new connections time out, as they do behind the queue of a saturated link.
@@ -130,6 +146,7 @@ public final class ThrottlingProxy implements AutoCloseable {
         long lateNs = 0;
         try (to) {
             for (var chunk = queue.take(); chunk.length > 0; chunk = queue.take()) {
+                pause.await();
                 long rate = bytesPerSecond;
                 if (rate > 0) {
                     to.getOutputStream().write(chunk);

@@ -245,6 +245,7 @@ final class MembershipManager {
             return;
         }
         var node = call.node;
+        var liveness = nodes.startLivenessCheck(node);
         MetadataServiceGrpc.newStub(nodes.channel(node))
                 .withInterceptors(nodes.lookupDeadline())
                 .getServerInfo(
@@ -260,7 +261,10 @@ final class MembershipManager {
                                 // An error response shows that the node is alive. A broken
                                 // connection needs no handling here, because it also ends the Join
                                 // stream.
-                                onProbeResult(!nodes.isUnresponsive(node, failure));
+                                liveness.onFailure(
+                                        failure,
+                                        () -> onProbeResult(true),
+                                        () -> onProbeResult(false));
                             }
 
                             @Override

@@ -3,6 +3,7 @@ package dev.weir.client;
 
 import dev.weir.client.net.ActivityInterceptor;
 import dev.weir.client.net.ClusterIdHeader;
+import dev.weir.client.net.TransferProgress;
 
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -48,6 +49,13 @@ final class NodeChannel extends ManagedChannel {
     /// Returns whether any byte has arrived after `sinceNs`, a value of [System#nanoTime].
     boolean hasReceivedSince(long sinceNs) {
         return connection.activity().hasReceivedSince(sinceNs);
+    }
+
+    /// Returns a tracker of the message data that arrives from now on.
+    TransferProgress trackProgress() {
+        var progress = new TransferProgress(connection::activity);
+        var unused = progress.hasAdvanced();
+        return progress;
     }
 
     @Override

@@ -209,9 +209,15 @@ final class NodeConnections implements AutoCloseable {
         }
     }
 
+    /// Starts a [LivenessCheck] for a short call that is about to be sent to `address`.
+    LivenessCheck startLivenessCheck(String address) {
+        return new LivenessCheck(
+                channel(address).trackProgress(), failure -> isUnresponsive(address, failure));
+    }
+
     /// Returns whether a call timed out on a connection that delivers nothing. On a slow link, a
     /// call can time out behind a large message although the node works.
-    boolean isUnresponsive(String address, Throwable failure) {
+    private boolean isUnresponsive(String address, Throwable failure) {
         return isTimeout(failure) && !hasReceivedSince(address, System.nanoTime() - ACTIVE_NS);
     }
 
@@ -359,7 +365,7 @@ final class NodeConnections implements AutoCloseable {
         return () -> closeListeners.remove(listener);
     }
 
-    ManagedChannel channel(String address) {
+    NodeChannel channel(String address) {
         if (isClosed) {
             throw new ClientException.Closed("the client is closed");
         }
