@@ -41,15 +41,31 @@ final class ClusterIdVerifier {
                     Status.Code.CANCELLED,
                     Status.Code.RESOURCE_EXHAUSTED);
 
+    private static final String ADVERTISED_ADDRESS_REMEDY =
+            "set advertised.address on that node to an address that clients can reach, or connect"
+                    + " with LeaderRouting.VIA_BOOTSTRAP (--via-bootstrap)";
+
+    private enum Warning {
+        NO_RESPONSE,
+        NOT_WEIR,
+        OTHER_CLUSTER
+    }
+
     private final List<String> bootstrap;
     private final AtomicReference<@Nullable String> clusterId = new AtomicReference<>();
 
     /// The addresses at which this cluster has responded since they were last unreachable.
     private final Set<String> verified = ConcurrentHashMap.newKeySet();
 
-    /// The addresses for which a mismatch has been logged. An address is removed once this cluster
-    /// responds there.
-    private final Set<String> foreignAddresses = ConcurrentHashMap.newKeySet();
+    /// The addresses at which this cluster has responded at any time.
+    private final Set<String> everVerified = ConcurrentHashMap.newKeySet();
+
+    /// The addresses at which the last reported cluster id was that of another cluster.
+    private final Set<String> otherClusters = ConcurrentHashMap.newKeySet();
+
+    /// The last warning logged for each address. An address is removed once this cluster responds
+    /// there.
+    private final Map<String, Warning> warnings = new ConcurrentHashMap<>();
 
     private final Map<String, String> lastFailures = new ConcurrentHashMap<>();
 
@@ -92,7 +108,11 @@ final class ClusterIdVerifier {
         }
         if (clusterId.compareAndSet(null, remoteId) || remoteId.equals(clusterId.get())) {
             verified.add(address);
-            foreignAddresses.remove(address);
+            everVerified.add(address);
+            otherClusters.remove(address);
+            warnings.remove(address);
+        } else {
+            otherClusters.add(address);
         }
         return true;
     }
@@ -124,28 +144,52 @@ final class ClusterIdVerifier {
                 .formatted(address, describe(status));
     }
 
-    /// Logs a mismatch, once per address.
+    /// Logs a mismatch, once per address and kind of server.
     ///
     /// @param fallbackAddress the address that calls are sent to instead
     void warnOfMismatch(String address, String reason, String fallbackAddress) {
-        if (clusterId.get() == null || !foreignAddresses.add(address)) {
+        var warning = otherClusters.contains(address) ? Warning.OTHER_CLUSTER : Warning.NOT_WEIR;
+        if (clusterId.get() == null || warnings.put(address, warning) == warning) {
             return;
         }
-        if (bootstrap.contains(address)) {
+        if (!bootstrap.contains(address)) {
+            LOG.warn(
+                    "{}; sending requests through {} instead. The cluster advertises {} as the"
+                            + " address of one of its nodes: {}",
+                    reason,
+                    fallbackAddress,
+                    address,
+                    ADVERTISED_ADDRESS_REMEDY);
+        } else if (warning == Warning.OTHER_CLUSTER) {
             LOG.warn(
                     "{}; no requests are sent to this address. If the cluster was replaced on"
                             + " purpose, restart this application",
                     reason);
         } else {
             LOG.warn(
-                    "{}; sending requests through {} instead. The cluster advertises {} as the"
-                        + " address of one of its nodes: set advertised.address on that node to an"
-                        + " address that clients can reach, or connect with"
-                        + " LeaderRouting.VIA_BOOTSTRAP (--via-bootstrap)",
-                    reason,
-                    fallbackAddress,
-                    address);
+                    "{}; no requests are sent to this address until the cluster responds there",
+                    reason);
         }
+    }
+
+    /// Logs that an advertised address does not respond, once per address. Logs nothing if this
+    /// cluster has ever responded there, because the address is then correct and its node is only
+    /// down or slow.
+    ///
+    /// @param fallbackAddress the address that calls are sent to instead
+    void warnOfNoResponse(String address, String fallbackAddress) {
+        if (clusterId.get() == null
+                || bootstrap.contains(address)
+                || everVerified.contains(address)
+                || warnings.putIfAbsent(address, Warning.NO_RESPONSE) != null) {
+            return;
+        }
+        LOG.warn(
+                "No response from the advertised address {}; sending requests through {} instead."
+                        + " If that node is running, {}",
+                address,
+                fallbackAddress,
+                ADVERTISED_ADDRESS_REMEDY);
     }
 
     /// Records why a call failed to reach an address, for a later warning.

@@ -311,7 +311,7 @@ final class NodeConnections implements AutoCloseable {
             boolean isUnverifiedAndUnresponsive =
                     GrpcErrorMapper.toException(e) instanceof ClientException.Unreachable;
             if (isUnverifiedAndUnresponsive && !isClosed) {
-                verifier.warnOfMismatch(address, "no response from " + address, anyAddress());
+                verifier.warnOfNoResponse(address, anyAddress());
             }
             return isUnverifiedAndUnresponsive;
         }
