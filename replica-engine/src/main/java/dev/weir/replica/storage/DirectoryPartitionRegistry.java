@@ -85,7 +85,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     /// Offline partitions to open once this node is not their leader. Guarded by `applyLock`.
     private final Set<TopicIdPartition> awaitingResignation = new HashSet<>();
 
-    /// Guarded by `applyLock`.
+    /// Used only while `applyLock` is held, also by the threads that open logs for its holder.
     private final InitialCopyTracker initialCopies;
 
     private final QuarantineManager quarantine;
@@ -132,7 +132,12 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
             Runnable onOpened) {
         this.directory = directory;
         this.context = context;
-        this.initialCopies = new InitialCopyTracker(context.identity().nodeId(), this::startsEmpty);
+        this.initialCopies =
+                new InitialCopyTracker(
+                        context.identity().nodeId(),
+                        directory,
+                        this::startsEmpty,
+                        context.onLogFailure());
         this.recovery = recovery;
         this.highWatermarks = new ConcurrentHashMap<>(highWatermarks);
         this.strays = strays;
@@ -286,6 +291,9 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     private Optional<Supplier<Activation>> assign(
             ReplicaAssignmentChange.Assigned next, boolean unverified) {
         var id = next.id();
+        if (!assigned.containsKey(id) && filesAtStart.contains(id) && !isBeingRemoved(id)) {
+            initialCopies.recover(next);
+        }
         if (initialCopies.onChanged(id, next.assignment())) {
             LOG.atInfo()
                     .addKeyValue("partition", id)
@@ -417,6 +425,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         }
         Partition partition;
         try {
+            initialCopies.beforeOpen(next);
             partition = quarantine.open(next, mode, lastHighWatermark(next.id()));
             pendingRetries.remove(next.id());
             corrupt.remove(next.id());
