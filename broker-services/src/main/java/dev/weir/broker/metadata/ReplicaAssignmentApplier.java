@@ -46,6 +46,9 @@ public final class ReplicaAssignmentApplier {
     private final Consumer<ClusterImage> onApplied;
     private ClusterImage current = ClusterImage.EMPTY;
 
+    /// The values that topics inherit in the current image.
+    private List<String> currentDefaults = List.of();
+
     /// @param fileConfigs the values of dynamic keys in this broker's configuration file
     /// @param registrationOffset images below this offset predate this process's registration and
     ///   are ignored
@@ -69,7 +72,8 @@ public final class ReplicaAssignmentApplier {
         if (older) {
             return;
         }
-        var changes = computeChanges(image);
+        var defaults = defaults(image);
+        var changes = computeChanges(image, !defaults.equals(currentDefaults));
         if (!changes.isEmpty()) {
             LOG.debug(
                     "Applying metadata offset {} with {} replica changes",
@@ -78,15 +82,16 @@ public final class ReplicaAssignmentApplier {
             partitions.apply(image.offset(), changes);
         }
         current = image;
+        currentDefaults = defaults;
         onApplied.accept(image);
     }
 
     /// Images share their unchanged parts, so cheap identity comparisons suffice.
     @SuppressWarnings("ReferenceEquality")
-    private List<ReplicaAssignmentChange> computeChanges(ClusterImage image) {
+    private List<ReplicaAssignmentChange> computeChanges(
+            ClusterImage image, boolean defaultsChanged) {
         var changes = new ArrayList<ReplicaAssignmentChange>();
         var configsChanged = !image.configs().byScope().equals(current.configs().byScope());
-        var defaultsChanged = !defaults(image).equals(defaults(current));
         var brokers = changedBrokers(image);
         for (var topic : image.topics().all()) {
             var before = current.topics().topic(topic.topicId()).orElse(null);

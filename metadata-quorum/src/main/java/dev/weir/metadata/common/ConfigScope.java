@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.common;
 
-import java.util.Comparator;
 import java.util.UUID;
 
 /// The resource to which a dynamic configuration value applies: the cluster, a broker, a topic or a
@@ -28,40 +27,23 @@ public sealed interface ConfigScope extends Comparable<ConfigScope> {
 
     @Override
     default int compareTo(ConfigScope other) {
-        return Order.SCOPES.compare(this, other);
+        return switch (this) {
+            case Broker(var nodeId) when other instanceof Broker(var otherId) ->
+                    Integer.compare(nodeId, otherId);
+            case Topic(var topicId) when other instanceof Topic(var otherId) ->
+                    topicId.compareTo(otherId);
+            case Group(var name) when other instanceof Group(var otherName) ->
+                    name.compareTo(otherName);
+            default -> Integer.compare(rank(this), rank(other));
+        };
     }
 
-    /// Holds the comparator: an interface cannot have a private constant.
-    final class Order {
-
-        private static final Comparator<ConfigScope> SCOPES =
-                Comparator.comparingInt(Order::rank)
-                        .thenComparingInt(Order::nodeId)
-                        .thenComparing(Order::topicId)
-                        .thenComparing(Order::group);
-        private static final UUID NONE = new UUID(0, 0);
-
-        private Order() {}
-
-        private static int rank(ConfigScope scope) {
-            return switch (scope) {
-                case Cluster _ -> 0;
-                case Broker _ -> 1;
-                case Topic _ -> 2;
-                case Group _ -> 3;
-            };
-        }
-
-        private static int nodeId(ConfigScope scope) {
-            return scope instanceof Broker(var nodeId) ? nodeId : 0;
-        }
-
-        private static String group(ConfigScope scope) {
-            return scope instanceof Group(var name) ? name : "";
-        }
-
-        private static UUID topicId(ConfigScope scope) {
-            return scope instanceof Topic(var topicId) ? topicId : NONE;
-        }
+    private static int rank(ConfigScope scope) {
+        return switch (scope) {
+            case Cluster _ -> 0;
+            case Broker _ -> 1;
+            case Topic _ -> 2;
+            case Group _ -> 3;
+        };
     }
 }

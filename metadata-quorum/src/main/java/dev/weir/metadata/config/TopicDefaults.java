@@ -35,17 +35,19 @@ public final class TopicDefaults {
     private static final String PREFIX = "initial.";
     private static final ConfigScope CLUSTER = new ConfigScope.Cluster();
     private static final String UNLIMITED = "-1";
+    private static final List<ConfigKey> KEYS =
+            ConfigKeys.all().stream()
+                    .filter(
+                            key ->
+                                    key.levels().contains(ConfigKey.Level.FILE)
+                                            || key.equals(ConfigKeys.MAX_MESSAGE_BYTES))
+                    .toList();
 
     private TopicDefaults() {}
 
     /// Returns the keys whose defaults a configuration file can give, sorted by name.
     public static List<ConfigKey> keys() {
-        return ConfigKeys.all().stream()
-                .filter(
-                        key ->
-                                key.levels().contains(ConfigKey.Level.FILE)
-                                        || key.equals(ConfigKeys.MAX_MESSAGE_BYTES))
-                .toList();
+        return KEYS;
     }
 
     /// Returns the reserved key under which the initial value of `key` is stored.
