@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.segment;
 
-import java.util.Locale;
 import java.util.OptionalLong;
 
 /// Formats and parses the names of the files in a partition's directory.
@@ -31,8 +30,8 @@ public final class SegmentFileNames {
     ///
     /// @param suffix [#LOG], [#SIDECAR] or [#PRODUCERS]
     public static String of(long offset, String suffix) {
-        // In some locales, %d produces non-ASCII digits.
-        return String.format(Locale.ROOT, "%020d%s", offset, suffix);
+        var digits = Long.toString(offset);
+        return "0".repeat(DIGITS - digits.length()) + digits + suffix;
     }
 
     /// Returns the offset in a name that [#of] produces with this suffix, or empty for any other
