@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import dev.weir.log.PartitionLog;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.record.RecordBatch;
 import dev.weir.replica.PartitionStatus;
@@ -90,7 +91,7 @@ final class PartitionInvariantChecker {
             replica.onWiped();
             return;
         }
-        syncShadow(replica, local);
+        syncShadow(replica, local.log(), status.leaderEpoch());
         // A replica may commit records and then lose its leadership in the same turn.
         var wasLeading = replica.isLeading;
         var soleLeaderEpoch = soleLeaderEpochWithinTurn(replica, status);
@@ -131,10 +132,8 @@ final class PartitionInvariantChecker {
         return OptionalInt.empty();
     }
 
-    private void syncShadow(ShadowReplicaLog replica, LocalPartition local) {
-        var log = local.log();
+    private void syncShadow(ShadowReplicaLog replica, PartitionLog log, int leaderEpoch) {
         long end = log.logEndOffset();
-        int leaderEpoch = local.status().leaderEpoch();
         var durable = log.durableEndOffset();
         int start = Math.toIntExact(log.logStartOffset());
         if (start != replica.start) {

@@ -7,8 +7,10 @@ import dev.weir.log.disk.DiskFile;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -33,6 +35,11 @@ public final class SimulatedDisk implements Disk {
 
     private final SimulatedNamespace namespace;
     private final Set<Path> locks = new HashSet<>();
+
+    /// The paths that [#list] has returned, by directory and name. Logs list their directory at
+    /// every roll, and parsing the same names again is expensive.
+    private final Map<Path, Map<String, Path>> listedPaths = new HashMap<>();
+
     private long operations;
     private long crashAt = Long.MAX_VALUE;
     private boolean isCrashed;
@@ -172,7 +179,10 @@ public final class SimulatedDisk implements Disk {
     @Override
     public synchronized List<Path> list(Path directory) {
         checkNotCrashed();
-        return directory(directory).entries.keySet().stream().map(directory::resolve).toList();
+        var paths = listedPaths.computeIfAbsent(directory, _ -> new HashMap<>());
+        return directory(directory).entries.keySet().stream()
+                .map(name -> paths.computeIfAbsent(name, directory::resolve))
+                .toList();
     }
 
     @Override
