@@ -25,11 +25,12 @@ final class ClassicGroupMutations {
                             "        state = ClassicGroupState.STABLE;\n        persist(output);",
                             "        state = ClassicGroupState.STABLE;"),
                     inClassic(
-                            "treats a partially written generation as complete",
-                            "L K",
-                            "ClassicRebalance",
-                            "} else if (isComplete) {",
-                            "} else if (isComplete || !sessions.isEmpty()) {"));
+                                    "treats a partially written generation as complete",
+                                    "L K",
+                                    "ClassicRebalance",
+                                    "} else if (isComplete) {",
+                                    "} else if (isComplete || !sessions.isEmpty()) {")
+                            .withLikelySeed(2435));
 
     private ClassicGroupMutations() {}
 }

@@ -51,12 +51,13 @@ final class ClusterMutations {
                             "if (isTooSmall || !committed.elr().isEmpty()) {",
                             "if (committed.isr().isEmpty()) {"),
                     inReplica(
-                            "treats a diverged log as matching the leader's",
-                            "A2 B1 B2 Q",
-                            "LogDivergenceResult",
-                            "return end.leaderEpoch() == lastEpoch && fetchOffset <="
-                                    + " end.endOffset()",
-                            "return fetchOffset <= logEnd"),
+                                    "treats a diverged log as matching the leader's",
+                                    "A2 B1 B2 Q",
+                                    "LogDivergenceResult",
+                                    "return end.leaderEpoch() == lastEpoch && fetchOffset <="
+                                            + " end.endOffset()",
+                                    "return fetchOffset <= logEnd")
+                            .withLikelySeed(5),
                     inReplica(
                             "a new follower truncates its log to its high watermark",
                             "B1 Q",
@@ -79,12 +80,14 @@ final class ClusterMutations {
                             "offset = Math.max(offset, leaderHighWatermark);",
                             "offset = leaderHighWatermark;"),
                     inReplica(
-                            "a follower serves uncommitted records",
-                            "D",
-                            "ReplicaStateSnapshot",
-                            "? new FetchDecision.Read(highWatermark)\n"
-                                    + "                : new FetchDecision.Wait();",
-                            "? new FetchDecision.Read(logEndOffset) : new FetchDecision.Wait();"),
+                                    "a follower serves uncommitted records",
+                                    "D",
+                                    "ReplicaStateSnapshot",
+                                    "? new FetchDecision.Read(highWatermark)\n"
+                                            + "                : new FetchDecision.Wait();",
+                                    "? new FetchDecision.Read(logEndOffset) : new"
+                                        + " FetchDecision.Wait();")
+                            .withLikelySeed(4),
                     inReplica(
                             "a leader serves a client that has seen a newer epoch",
                             "C D E",
@@ -100,11 +103,12 @@ final class ClusterMutations {
                             "if (offset < logEndOffset) {\n"
                                     + "            return new FetchDecision.Read(logEndOffset);"),
                     inController(
-                            "does not detect an unresponsive broker",
-                            "H",
-                            "BrokerHeartbeatManager",
-                            "markUnresponsive(entry.getKey(), stream.deadlineMs, brokers);",
-                            "lastProbeId++;"),
+                                    "does not detect an unresponsive broker",
+                                    "H",
+                                    "BrokerHeartbeatManager",
+                                    "markUnresponsive(entry.getKey(), stream.deadlineMs, brokers);",
+                                    "lastProbeId++;")
+                            .withLikelySeed(12),
                     inController(
                             "a leader change does not increment the leader epoch",
                             "E BROKEN",
@@ -138,12 +142,13 @@ final class ClusterMutations {
                             "scope.parts().forEach(SegmentFlush::run);",
                             "scope.parts().size();"),
                     inReplica(
-                            "retention removes uncommitted records",
-                            "G BROKEN",
-                            "ReplicaStateMachine",
-                            "? Math.min(context.highWatermark().offset(),"
-                                    + " leader.minDurableOffset())",
-                            "? ends.appended() + 0 * leader.minDurableOffset()"),
+                                    "retention removes uncommitted records",
+                                    "G BROKEN",
+                                    "ReplicaStateMachine",
+                                    "? Math.min(context.highWatermark().offset(),"
+                                            + " leader.minDurableOffset())",
+                                    "? ends.appended() + 0 * leader.minDurableOffset()")
+                            .withLikelySeed(4),
                     inReplica(
                             "serves deleted records that are still in the log",
                             "J",
@@ -158,33 +163,39 @@ final class ClusterMutations {
                             "return"
                                 + " toBuilder().apply(change).deleted(DeletionBoundary.NONE).build();"),
                     new Mutation(
-                            "reads sealed segments without verifying checksums",
-                            "M B2 D",
-                            "log-engine/src/main/java/dev/weir/log/segment/SegmentReader.java",
-                            "if (!range.isIntact(buffer)) {",
-                            "if (range.sizeBytes() < 0) {"),
+                                    "reads sealed segments without verifying checksums",
+                                    "M B2 D",
+                                    "log-engine/src/main/java/dev/weir/log/segment/SegmentReader.java",
+                                    "if (!range.isIntact(buffer)) {",
+                                    "if (range.sizeBytes() < 0) {")
+                            .withLikelySeed(8),
                     new Mutation(
-                            "repairs a corrupt range with its own corrupt bytes",
-                            "M",
-                            "log-engine/src/main/java/dev/weir/log/recovery/LogScrubber.java",
-                            "? copy(part).filter(",
-                            "? copy(part).map(it -> buffer.duplicate()).filter("),
+                                    "repairs a corrupt range with its own corrupt bytes",
+                                    "M",
+                                    "log-engine/src/main/java/dev/weir/log/recovery/LogScrubber.java",
+                                    "? copy(part).filter(",
+                                    "? copy(part).map(it -> buffer.duplicate()).filter(")
+                            .withLikelySeed(14),
                     new Mutation(
-                            "recovery truncates a log at a corrupt batch",
-                            "I Q",
-                            "log-engine/src/main/java/dev/weir/log/recovery/LogRecovery.java",
-                            "if (!mayDiscard(rule, scan)) {\n"
-                                    + "            throw new LogException.CorruptLogException(\n"
-                                    + "                    files.log(base),",
-                            "if (request.mode() == null) {\n"
-                                    + "            throw new LogException.CorruptLogException(\n"
-                                    + "                    files.log(base),"),
+                                    "recovery truncates a log at a corrupt batch",
+                                    "I Q",
+                                    "log-engine/src/main/java/dev/weir/log/recovery/LogRecovery.java",
+                                    "if (!mayDiscard(rule, scan)) {\n"
+                                        + "            throw new"
+                                        + " LogException.CorruptLogException(\n"
+                                        + "                    files.log(base),",
+                                    "if (request.mode() == null) {\n"
+                                        + "            throw new"
+                                        + " LogException.CorruptLogException(\n"
+                                        + "                    files.log(base),")
+                            .withLikelySeed(68),
                     new Mutation(
-                            "a quarantined log is not replicated again",
-                            "H M",
-                            "replica-engine/src/main/java/dev/weir/replica/recovery/QuarantinePolicy.java",
-                            "return assignment.leaderId() != PartitionAssignment.NO_LEADER",
-                            "return assignment.leaderId() < PartitionAssignment.NO_LEADER"),
+                                    "a quarantined log is not replicated again",
+                                    "H M",
+                                    "replica-engine/src/main/java/dev/weir/replica/recovery/QuarantinePolicy.java",
+                                    "return assignment.leaderId() != PartitionAssignment.NO_LEADER",
+                                    "return assignment.leaderId() < PartitionAssignment.NO_LEADER")
+                            .withLikelySeed(68),
                     inController(
                             "a wiped directory keeps its membership",
                             "Q",
@@ -192,11 +203,12 @@ final class ClusterMutations {
                             "if (!command.directories().contains(directory)",
                             "if (command.directories().isEmpty()"),
                     inController(
-                            "a leader keeps its leadership when it registers again",
-                            "E A1 Q H C BROKEN",
-                            "RegisterBrokerDecider",
-                            "if (state.isLedBy(nodeId)) {",
-                            "if (state.isLedBy(nodeId) && state.isr().isEmpty()) {"),
+                                    "a leader keeps its leadership when it registers again",
+                                    "E A1 Q H C BROKEN",
+                                    "RegisterBrokerDecider",
+                                    "if (state.isLedBy(nodeId)) {",
+                                    "if (state.isLedBy(nodeId) && state.isr().isEmpty()) {")
+                            .withLikelySeed(8),
                     inController(
                             "responds to a caller before the command is committed",
                             "R",
@@ -207,24 +219,27 @@ final class ClusterMutations {
                                     + "effects.add(new Reply(id, new CommandOutcome.Committed("
                                     + "result, applied.offset() + 1)));"),
                     inReplica(
-                            "a follower truncates committed records that its leader lacks",
-                            "B1",
-                            "ReplicaContext",
-                            "return logEnd >= committedEnd || epochBefore(committedEnd) <"
-                                    + " committed.uncleanEpoch();",
-                            "return logEnd >= 0 || epochBefore(committedEnd) < 0;"),
+                                    "a follower truncates committed records that its leader lacks",
+                                    "B1",
+                                    "ReplicaContext",
+                                    "return logEnd >= committedEnd || epochBefore(committedEnd) <"
+                                            + " committed.uncleanEpoch();",
+                                    "return logEnd >= 0 || epochBefore(committedEnd) < 0;")
+                            .withLikelySeed(65),
                     inController(
-                            "an older copy of a directory keeps its membership",
-                            "Q A1",
-                            "RegisterBrokerDecider",
-                            "return !command.lastIncarnations().isEmpty()",
-                            "return command.directories().isEmpty()"),
+                                    "an older copy of a directory keeps its membership",
+                                    "Q A1",
+                                    "RegisterBrokerDecider",
+                                    "return !command.lastIncarnations().isEmpty()",
+                                    "return command.directories().isEmpty()")
+                            .withLikelySeed(8),
                     inReplica(
-                            "a follower joins before the start of the leader's epoch",
-                            "T Q",
-                            "LeaderState",
-                            "var reachesEpochStart = end >= epochStartOffset;",
-                            "var reachesEpochStart = true;"),
+                                    "a follower joins before the start of the leader's epoch",
+                                    "T Q",
+                                    "LeaderState",
+                                    "var reachesEpochStart = end >= epochStartOffset;",
+                                    "var reachesEpochStart = true;")
+                            .withLikelySeed(4),
                     inReplica(
                             "a follower joins below the high watermark",
                             "Q",

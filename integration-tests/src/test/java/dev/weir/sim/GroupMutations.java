@@ -20,11 +20,13 @@ final class GroupMutations {
                             "        ownership.values().removeIf(entry -> !entry.isAssigned());\n"
                                     + "        boolean isSame = member.epoch() > 0"),
                     inGroup(
-                            "a commit from an earlier assignment of the partition is accepted",
-                            "K",
-                            "ConsumerGroup",
-                            "entry != null && entry.assignedEpoch() <= memberEpoch",
-                            "entry != null"),
+                                    "a commit from an earlier assignment of the partition is"
+                                        + " accepted",
+                                    "K",
+                                    "ConsumerGroup",
+                                    "entry != null && entry.assignedEpoch() <= memberEpoch",
+                                    "entry != null")
+                            .withLikelySeed(35),
                     inGroup(
                             "members are notified of changes that are not yet committed",
                             "O K",
@@ -64,20 +66,23 @@ final class GroupMutations {
                             "result.write(new GroupStateRecord.MemberSaved(name, updated),"
                                     + " contents);"),
                     inGroup(
-                            "a partition is assigned and revoked between two heartbeats",
-                            "L",
-                            "AssignmentReconciler",
-                            "var updated = member.client().usesHeartbeats() ?"
-                                    + " Optional.<MemberState>empty() : nextAssignment(member);",
-                            // Uses up the request for a report, which would hide the stall.
-                            "var updated = nextAssignment(member);"
-                                + " session.reports().shouldRequestReport(updated.orElse(member));"),
+                                    "a partition is assigned and revoked between two heartbeats",
+                                    "L",
+                                    "AssignmentReconciler",
+                                    "var updated = member.client().usesHeartbeats() ?"
+                                        + " Optional.<MemberState>empty() :"
+                                        + " nextAssignment(member);",
+                                    // Uses up the request for a report, which would hide the stall.
+                                    "var updated = nextAssignment(member);"
+                                        + " session.reports().shouldRequestReport(updated.orElse(member));")
+                            .withLikelySeed(63),
                     inGroup(
-                            "a partition is released while a heartbeat member reports it",
-                            "O",
-                            "HeartbeatMembers",
-                            "&& !owned.contains(partition)",
-                            ""),
+                                    "a partition is released while a heartbeat member reports it",
+                                    "O",
+                                    "HeartbeatMembers",
+                                    "&& !owned.contains(partition)",
+                                    "")
+                            .withLikelySeed(136),
                     inClient(
                             "a consumer acknowledges a revocation while its application still reads"
                                     + " the partition",

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -23,19 +24,28 @@ import javax.tools.JavaFileObject;
 import javax.tools.SimpleJavaFileObject;
 import javax.tools.ToolProvider;
 
-/// Loads a separate copy of all Weir classes, including the simulator, with one [Mutation] applied.
-/// The mutated source file is compiled in memory.
+/// Loads a separate copy of the simulator with one [Mutation] applied. The mutated source file is
+/// compiled in memory.
+///
+/// Only the packages that depend on the mutated one are loaded again. All mutations share the
+/// others, because a search is short and would spend most of its time warming up the JIT compiler.
 final class MutatedClassLoader extends ClassLoader {
 
     private static final Pattern TOKEN = Pattern.compile("\\w+|\\S");
-    private static final String WEIR_PACKAGE = "dev.weir.";
     private static final Map<String, byte[]> ORIGINAL_CLASSES = new ConcurrentHashMap<>();
+    private static final PackageDependencyGraph PACKAGES =
+            new PackageDependencyGraph(SeedRunner.class.getName(), MutatedClassLoader::original);
 
+    private final Mutation mutation;
     private final Map<String, byte[]> mutatedClasses;
+    private final Set<String> reloadedPackages;
 
-    private MutatedClassLoader(Map<String, byte[]> mutatedClasses) {
+    private MutatedClassLoader(Mutation mutation, Map<String, byte[]> mutatedClasses) {
         super(MutatedClassLoader.class.getClassLoader());
+        this.mutation = mutation;
         this.mutatedClasses = mutatedClasses;
+        this.reloadedPackages =
+                PACKAGES.withDependents(PackageDependencyGraph.packageOf(mutation.className()));
     }
 
     /// Applies the mutation and compiles the result.
@@ -57,7 +67,7 @@ final class MutatedClassLoader extends ClassLoader {
                     text.substring(0, match.start())
                             + mutation.replacement()
                             + text.substring(match.end());
-            return new MutatedClassLoader(compile(mutation, patched));
+            return new MutatedClassLoader(mutation, compile(mutation, patched));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -144,7 +154,7 @@ final class MutatedClassLoader extends ClassLoader {
 
     @Override
     protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-        if (!name.startsWith(WEIR_PACKAGE)) {
+        if (!reloadedPackages.contains(PackageDependencyGraph.packageOf(name))) {
             return super.loadClass(name, resolve);
         }
         synchronized (getClassLoadingLock(name)) {
@@ -154,14 +164,19 @@ final class MutatedClassLoader extends ClassLoader {
             }
             var bytes = mutatedClasses.getOrDefault(name, null);
             if (bytes == null) {
-                bytes = ORIGINAL_CLASSES.computeIfAbsent(name, this::read);
+                bytes = original(name);
             }
             return defineClass(name, bytes, 0, bytes.length);
         }
     }
 
-    private byte[] read(String name) {
-        try (var in = getParent().getResourceAsStream(name.replace('.', '/') + ".class")) {
+    private static byte[] original(String name) {
+        return ORIGINAL_CLASSES.computeIfAbsent(name, MutatedClassLoader::read);
+    }
+
+    private static byte[] read(String name) {
+        var parent = MutatedClassLoader.class.getClassLoader();
+        try (var in = parent.getResourceAsStream(name.replace('.', '/') + ".class")) {
             if (in == null) {
                 throw new IllegalStateException("class not found: " + name);
             }
@@ -171,15 +186,27 @@ final class MutatedClassLoader extends ClassLoader {
         }
     }
 
-    /// Runs seeds on the mutated code until one violates an invariant.
+    /// Runs seeds on the mutated code until one violates an invariant, starting with the mutation's
+    /// likely seed.
     ///
     /// @return the seed and the violation's message, or `0` if no seed fails
     String firstViolation(SimulationScenario scenario, long maxSeeds) {
+        if (mutation.likelySeed().isPresent()) {
+            long seed = mutation.likelySeed().getAsLong();
+            var result = firstViolation(scenario, seed, seed);
+            if (mutation.isDetectedBy(result)) {
+                return result;
+            }
+        }
+        return firstViolation(scenario, 1, maxSeeds);
+    }
+
+    private String firstViolation(SimulationScenario scenario, long from, long to) {
         try {
             return (String)
                     loadClass(SeedRunner.class.getName())
-                            .getMethod("firstViolation", String.class, long.class)
-                            .invoke(null, scenario.name(), maxSeeds);
+                            .getMethod("firstViolation", String.class, long.class, long.class)
+                            .invoke(null, scenario.name(), from, to);
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException(e);
         }

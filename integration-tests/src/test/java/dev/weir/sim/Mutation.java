@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import java.util.OptionalLong;
+
 /// A deliberate bug, expressed as a text replacement in one production source file. [MutationTest]
 /// checks that the simulator detects it.
 ///
@@ -9,7 +11,14 @@ package dev.weir.sim;
 /// @param file the source file, relative to the repository root
 /// @param original the code to replace, which must occur exactly once when whitespace is ignored
 /// @param replacement the faulty code
-record Mutation(String name, String invariants, String file, String original, String replacement) {
+/// @param likelySeed a seed that detected the bug before, which is tried first to save time
+record Mutation(
+        String name,
+        String invariants,
+        String file,
+        String original,
+        String replacement,
+        OptionalLong likelySeed) {
 
     private static final String CORE = "replica-engine/src/main/java/dev/weir/replica/core/";
 
@@ -25,6 +34,10 @@ record Mutation(String name, String invariants, String file, String original, St
 
     private static final String CONTROLLER =
             "metadata-quorum/src/main/java/dev/weir/metadata/controller/core/";
+
+    Mutation(String name, String invariants, String file, String original, String replacement) {
+        this(name, invariants, file, original, replacement, OptionalLong.empty());
+    }
 
     static Mutation inReplica(
             String name, String invariants, String type, String original, String replacement) {
@@ -58,6 +71,18 @@ record Mutation(String name, String invariants, String file, String original, St
     static Mutation inController(
             String name, String invariants, String type, String original, String replacement) {
         return new Mutation(name, invariants, CONTROLLER + type + ".java", original, replacement);
+    }
+
+    /// Returns this mutation with the seed that [MutationTest] printed for it. If the seed no
+    /// longer detects the bug, the test searches all seeds as usual.
+    Mutation withLikelySeed(long seed) {
+        return new Mutation(name, invariants, file, original, replacement, OptionalLong.of(seed));
+    }
+
+    /// Returns whether a result of [SeedRunner#firstViolation] names one of the invariants.
+    boolean isDetectedBy(String result) {
+        var invariant = result.replaceFirst("^\\d+ ", "").replaceFirst(":.*", "");
+        return (" " + invariants + " ").contains(" " + invariant + " ");
     }
 
     /// Returns the fully qualified name of the class in `file`.

@@ -94,8 +94,7 @@ class MutationTest {
                             + (System.nanoTime() - startNs) / 1_000_000
                             + " ms";
             System.out.println(line);
-            var invariant = found.replaceFirst("^\\d+ ", "").replaceFirst(":.*", "");
-            if (!(" " + mutation.invariants() + " ").contains(" " + invariant + " ")) {
+            if (!mutation.isDetectedBy(found)) {
                 undetected.add(line);
             }
         } catch (RuntimeException | Error e) {

@@ -32,29 +32,33 @@ final class NodeIdentityMutations {
                             "|| uses(holder, command.internalEndpoint())",
                             ""),
                     inController(
-                            "a node without a session is replaced at once",
-                            "U",
-                            GUARD,
-                            "if (isEndpointReleased || elapsedMs",
-                            "if (elapsedMs >= 0 || elapsedMs"),
+                                    "a node without a session is replaced at once",
+                                    "U",
+                                    GUARD,
+                                    "if (isEndpointReleased || elapsedMs",
+                                    "if (elapsedMs >= 0 || elapsedMs")
+                            .withLikelySeed(5),
                     inController(
-                            "a session does not protect a node that cannot be probed",
-                            "U",
-                            GUARD,
-                            "if (liveness.hasSession) {",
-                            "if (elapsedMs < 0) {"),
+                                    "a session does not protect a node that cannot be probed",
+                                    "U",
+                                    GUARD,
+                                    "if (liveness.hasSession) {",
+                                    "if (elapsedMs < 0) {")
+                            .withLikelySeed(5),
                     inController(
-                            "a duplicate of a node that cannot be probed waits forever",
-                            "H",
-                            GUARD,
-                            "return overlapMs >= takeoverDelayMs ?",
-                            "return overlapMs < 0 ?"),
+                                    "a duplicate of a node that cannot be probed waits forever",
+                                    "H",
+                                    GUARD,
+                                    "return overlapMs >= takeoverDelayMs ?",
+                                    "return overlapMs < 0 ?")
+                            .withLikelySeed(11),
                     inController(
-                            "the session of a dead process rejects its restart",
-                            "U",
-                            GUARD,
-                            "return overlapMs >= takeoverDelayMs ?",
-                            "return elapsedMs >= 0 ?"),
+                                    "the session of a dead process rejects its restart",
+                                    "U",
+                                    GUARD,
+                                    "return overlapMs >= takeoverDelayMs ?",
+                                    "return elapsedMs >= 0 ?")
+                            .withLikelySeed(54),
                     inController(
                             "any process at the address counts as the registered one",
                             "U",
@@ -62,11 +66,12 @@ final class NodeIdentityMutations {
                             "occupant.equals(new IdentityProbeResult.Broker(holder.incarnation()))",
                             "occupant instanceof IdentityProbeResult.Broker"),
                     inController(
-                            "a restart waits for the takeover delay",
-                            "H",
-                            GUARD,
-                            "!(occupant instanceof IdentityProbeResult.Unknown)",
-                            "occupant instanceof IdentityProbeResult.None"),
+                                    "a restart waits for the takeover delay",
+                                    "H",
+                                    GUARD,
+                                    "!(occupant instanceof IdentityProbeResult.Unknown)",
+                                    "occupant instanceof IdentityProbeResult.None")
+                            .withLikelySeed(80),
                     inController(
                             "a machine that vanished is never replaced",
                             "H",

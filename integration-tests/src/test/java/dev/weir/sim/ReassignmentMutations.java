@@ -22,17 +22,20 @@ final class ReassignmentMutations {
     static final List<Mutation> QUICK =
             List.of(
                     inController(
-                            "the controller derives the minimum ISR from the number of replicas",
-                            "K1",
-                            "DecisionContext",
-                            "topicId, partition.replicationFactor()",
-                            "topicId, partition.replicas().size()"),
+                                    "the controller derives the minimum ISR from the number of"
+                                        + " replicas",
+                                    "K1",
+                                    "DecisionContext",
+                                    "topicId, partition.replicationFactor()",
+                                    "topicId, partition.replicas().size()")
+                            .withLikelySeed(4),
                     new Mutation(
-                            "a leader derives the minimum ISR from the number of replicas",
-                            "K1",
-                            APPLIER,
-                            "topic.topicId(), state.replicationFactor());",
-                            "topic.topicId(), state.replicas().size());"),
+                                    "a leader derives the minimum ISR from the number of replicas",
+                                    "K1",
+                                    APPLIER,
+                                    "topic.topicId(), state.replicationFactor());",
+                                    "topic.topicId(), state.replicas().size());")
+                            .withLikelySeed(14),
                     inController(
                             "an added replica becomes the preferred leader at once",
                             "K2",
@@ -40,11 +43,13 @@ final class ReassignmentMutations {
                             "replicas.add(nodeId); directories.add(directoryId);",
                             "replicas.addFirst(nodeId); directories.addFirst(directoryId);"),
                     inController(
-                            "the balancer moves the leader of a partition that is being reassigned",
-                            "K2",
-                            "PreferredLeaderBalancer",
-                            "&& !state.isReassigning()",
-                            ""),
+                                    "the balancer moves the leader of a partition that is being"
+                                        + " reassigned",
+                                    "K2",
+                                    "PreferredLeaderBalancer",
+                                    "&& !state.isReassigning()",
+                                    "")
+                            .withLikelySeed(7),
                     inController(
                             "completes before the new replicas are in sync",
                             "K3",
@@ -52,11 +57,12 @@ final class ReassignmentMutations {
                             "if (!behind.isEmpty()) {",
                             "if (behind.size() == available.size() && !behind.isEmpty()) {"),
                     inController(
-                            "completes below min.insync.replicas",
-                            "K3",
-                            STAGE,
-                            "return Math.max(minInsync,",
-                            "return Math.max(1,"),
+                                    "completes below min.insync.replicas",
+                                    "K3",
+                                    STAGE,
+                                    "return Math.max(minInsync,",
+                                    "return Math.max(1,")
+                            .withLikelySeed(4),
                     inController(
                             "gives up an in-sync replica for one that is down",
                             "K3",
@@ -76,11 +82,12 @@ final class ReassignmentMutations {
                             ".elr(kept.stream().filter(before.elr()::contains).toList())",
                             ""),
                     inController(
-                            "a removed replica stays among the recovering replicas",
-                            "BROKEN",
-                            TRANSITIONS,
-                            ".recovering(kept.stream().filter(before.recovering()::contains).toList())",
-                            ""),
+                                    "a removed replica stays among the recovering replicas",
+                                    "BROKEN",
+                                    TRANSITIONS,
+                                    ".recovering(kept.stream().filter(before.recovering()::contains).toList())",
+                                    "")
+                            .withLikelySeed(54),
                     inController(
                             "a removed leader has no successor",
                             "K4",
@@ -89,21 +96,22 @@ final class ReassignmentMutations {
                                     + " context))",
                             "OptionalInt.empty()"),
                     inController(
-                            "accepts a proposed ISR with a removed replica",
-                            "T Q S BROKEN",
-                            "AlterPartitionDecider",
-                            "if (rejection.isPresent()) {",
-                            """
-                            var now = request.state(context);
-                            var proposed = command.isr().stream().map(IsrMember::nodeId).toList();
-                            if (now.isLedBy(command.leaderId()) && !now.replicas().containsAll(proposed)) {
-                                var stale = PartitionTransitions.asSingleChange(now, PartitionTransitions.withIsr(now, proposed, 1));
-                                return ControllerDecision.accept(
-                                        List.of(PartitionChanged.to(command.partition().topicId(), command.partition().partition(), stale)),
-                                        new CommandResult.PartitionUpdated(stale));
-                            }
-                            if (rejection.isPresent()) {\
-                            """),
+                                    "accepts a proposed ISR with a removed replica",
+                                    "T Q S BROKEN",
+                                    "AlterPartitionDecider",
+                                    "if (rejection.isPresent()) {",
+                                    """
+                                    var now = request.state(context);
+                                    var proposed = command.isr().stream().map(IsrMember::nodeId).toList();
+                                    if (now.isLedBy(command.leaderId()) && !now.replicas().containsAll(proposed)) {
+                                        var stale = PartitionTransitions.asSingleChange(now, PartitionTransitions.withIsr(now, proposed, 1));
+                                        return ControllerDecision.accept(
+                                                List.of(PartitionChanged.to(command.partition().topicId(), command.partition().partition(), stale)),
+                                                new CommandResult.PartitionUpdated(stale));
+                                    }
+                                    if (rejection.isPresent()) {\
+                                    """)
+                            .withLikelySeed(64),
                     inReplica(
                             "the maximal ISR drops a replica before its removal",
                             "Q",
@@ -117,29 +125,33 @@ final class ReassignmentMutations {
                                     .toList()),\
                             """),
                     inController(
-                            "cancels without a live original replica in the ISR",
-                            "K5",
-                            "ReassignmentValidator",
-                            "return addedMayHaveRecords && !hasLiveOriginal",
-                            "return addedMayHaveRecords && original.isEmpty()"),
+                                    "cancels without a live original replica in the ISR",
+                                    "K5",
+                                    "ReassignmentValidator",
+                                    "return addedMayHaveRecords && !hasLiveOriginal",
+                                    "return addedMayHaveRecords && original.isEmpty()")
+                            .withLikelySeed(7),
                     inController(
-                            "a cancel drops added replicas that have all committed records",
-                            "K3 BROKEN",
-                            SCHEDULER,
-                            ".filter(node -> !mayHaveCommittedRecords(state, node))",
-                            ".filter(node -> !state.isLedBy(node))"),
+                                    "a cancel drops added replicas that have all committed records",
+                                    "K3 BROKEN",
+                                    SCHEDULER,
+                                    ".filter(node -> !mayHaveCommittedRecords(state, node))",
+                                    ".filter(node -> !state.isLedBy(node))")
+                            .withLikelySeed(18),
                     inController(
-                            "removing a replica does not raise the leader epoch",
-                            "Q T A1",
-                            SCHEDULER,
-                            "return removesReplicas &&",
-                            "return removesReplicas && state.replicas().isEmpty() &&"),
+                                    "removing a replica does not raise the leader epoch",
+                                    "Q T A1",
+                                    SCHEDULER,
+                                    "return removesReplicas &&",
+                                    "return removesReplicas && state.replicas().isEmpty() &&")
+                            .withLikelySeed(22),
                     inController(
-                            "decommissions a node that still has replicas",
-                            "K6",
-                            "MembershipDecider",
-                            "rejectIfAssigned(nodeId, image)",
-                            "rejectIfAssigned(-1, image)"),
+                                    "decommissions a node that still has replicas",
+                                    "K6",
+                                    "MembershipDecider",
+                                    "rejectIfAssigned(nodeId, image)",
+                                    "rejectIfAssigned(-1, image)")
+                            .withLikelySeed(9),
                     new Mutation(
                             "a node keeps a replica that was removed",
                             "K7",

@@ -81,11 +81,11 @@ public final class SeedRunner {
         return new SeedRunner(scenario, from, count, stopsAtFirst, out).run(threads);
     }
 
-    /// Runs seeds 1 to `maxSeeds` and returns the first failing seed followed by its violation's
+    /// Runs the seeds `from` to `to` and returns the first failing seed followed by its violation's
     /// message, or `0` if none fails. [MutatedClassLoader] calls this by reflection.
-    public static String firstViolation(String scenario, long maxSeeds) {
+    public static String firstViolation(String scenario, long from, long to) {
         SimulatorLogging.disable();
-        for (long seed = 1; seed <= maxSeeds; seed++) {
+        for (long seed = from; seed <= to; seed++) {
             var violation = SimulationScenario.valueOf(scenario).run(seed, false).violation();
             if (violation != null) {
                 return seed + " " + violation.getMessage();
