@@ -8,8 +8,8 @@ import dev.weir.cli.backup.core.BackupManifest;
 import dev.weir.metadata.config.ConfigUnit;
 
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
@@ -37,12 +37,7 @@ final class BackupVerifyCommand implements Callable<Integer> {
     @Parameters(paramLabel = "DIR", description = "The backup directory.")
     private Path path = Path.of("");
 
-    @Option(
-            names = "--output",
-            paramLabel = "text|json",
-            defaultValue = "text",
-            description = "Output format. Default: ${DEFAULT-VALUE}.")
-    private ClientCommand.OutputFormat output = ClientCommand.OutputFormat.TEXT;
+    @Mixin private OutputOption output = new OutputOption();
 
     @Spec
     @SuppressWarnings("NullAway.Init") // set by picocli
@@ -58,7 +53,7 @@ final class BackupVerifyCommand implements Callable<Integer> {
             topics = new BackupVerifier(directory, progress).verify(manifest.topics());
         }
         var out = spec.commandLine().getOut();
-        if (output == ClientCommand.OutputFormat.JSON) {
+        if (output.isJson()) {
             out.println(
                     JsonBuilder.object()
                             .put("clusterId", manifest.clusterId())

@@ -1,13 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 import java.util.List;
-import java.util.concurrent.Callable;
 
 /// The `weir bench` command group, whose subcommands measure throughput, latency, failover time and
 /// rebalance time.
@@ -24,25 +20,15 @@ import java.util.concurrent.Callable;
             "MB and GB are 10^6 and 10^9 bytes of record values. Client CPU time is measured from"
                     + " process start, or from the end of the warm-up if there is one."
         })
-final class BenchCommand implements Callable<Integer>, Subcommand.Group {
-
-    @Spec
-    @SuppressWarnings("NullAway.Init") // set by picocli
-    private CommandSpec spec;
+final class BenchCommand extends Subcommand.Group {
 
     @Override
-    public List<Subcommand> subcommands() {
+    List<Subcommand> subcommands() {
         return List.of(
                 new Subcommand("produce", BenchProduceCommand::new),
                 new Subcommand("consume", BenchConsumeCommand::new),
                 new Subcommand("latency", BenchLatencyCommand::new),
                 new Subcommand("failover", BenchFailoverCommand::new),
                 new Subcommand("group", BenchGroupCommand::new));
-    }
-
-    @Override
-    public Integer call() {
-        spec.commandLine().usage(spec.commandLine().getErr());
-        return CommandLine.ExitCode.USAGE;
     }
 }

@@ -120,7 +120,7 @@ final class BenchFailoverCommand implements Callable<Integer> {
             defaultValue = "json",
             hidden = true,
             description = "Has no effect: the last line is always JSON.")
-    private ClientCommand.OutputFormat output = ClientCommand.OutputFormat.JSON;
+    private OutputOption.Format output = OutputOption.Format.JSON;
 
     @Spec
     @SuppressWarnings("NullAway.Init") // set by picocli

@@ -10,18 +10,14 @@ import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.ConfigUnit;
 import dev.weir.metadata.config.Secret;
 
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 
 /// The `weir broker` command group, which manages the dynamic configuration and orphaned partitions
@@ -32,27 +28,17 @@ import java.util.stream.Stream;
         description =
                 "Shows and changes one node's dynamic configuration, and deletes its orphaned"
                         + " partitions.")
-final class BrokerCommand implements Callable<Integer>, Subcommand.Group {
+final class BrokerCommand extends Subcommand.Group {
 
     /// The configuration key that moves partition leadership off a node and keeps it off.
     static final String DRAIN = "leader.drain";
 
-    @Spec
-    @SuppressWarnings("NullAway.Init") // set by picocli
-    private CommandSpec spec;
-
     @Override
-    public List<Subcommand> subcommands() {
+    List<Subcommand> subcommands() {
         return List.of(
                 new Subcommand("describe", Describe::new),
                 new Subcommand("alter", Alter::new),
                 new Subcommand("delete-orphans", DeleteOrphansCommand::new));
-    }
-
-    @Override
-    public Integer call() {
-        spec.commandLine().usage(spec.commandLine().getErr());
-        return CommandLine.ExitCode.USAGE;
     }
 
     /// `weir broker describe`.

@@ -11,6 +11,7 @@ import dev.weir.metadata.common.TopicNameValidator;
 import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -39,14 +40,6 @@ abstract class ClientCommand implements Callable<Integer> {
     private static final int CONNECT_TIMEOUT_MS = 1_000;
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    /// The value of `--output`.
-    enum OutputFormat {
-        /// Human-readable text.
-        TEXT,
-        /// JSON for scripts, printed as the last line on standard output.
-        JSON
-    }
-
     @Option(
             names = "--bootstrap",
             paramLabel = "HOST:PORT[,..]",
@@ -63,12 +56,7 @@ abstract class ClientCommand implements Callable<Integer> {
                         + " reachable.")
     private boolean viaBootstrap;
 
-    @Option(
-            names = "--output",
-            paramLabel = "text|json",
-            defaultValue = "text",
-            description = "Output format. Default: ${DEFAULT-VALUE}.")
-    private OutputFormat output = OutputFormat.TEXT;
+    @Mixin private OutputOption output = new OutputOption();
 
     @Spec
     @SuppressWarnings("NullAway.Init") // set by picocli
@@ -260,7 +248,7 @@ abstract class ClientCommand implements Callable<Integer> {
     }
 
     final boolean isJsonOutput() {
-        return output == OutputFormat.JSON;
+        return output.isJson();
     }
 
     final PrintWriter out() {

@@ -9,16 +9,12 @@ import dev.weir.client.WeirClient;
 
 import org.jspecify.annotations.Nullable;
 
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.concurrent.Callable;
 
 /// The `weir cluster` command group, which inspects and manages the nodes, the metadata quorum and
 /// the cluster metadata.
@@ -26,14 +22,10 @@ import java.util.concurrent.Callable;
         name = "cluster",
         mixinStandardHelpOptions = true,
         description = "Shows and manages the nodes, the metadata quorum and the cluster metadata.")
-final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
-
-    @Spec
-    @SuppressWarnings("NullAway.Init") // set by picocli
-    private CommandSpec spec;
+final class ClusterCommand extends Subcommand.Group {
 
     @Override
-    public List<Subcommand> subcommands() {
+    List<Subcommand> subcommands() {
         return List.of(
                 new Subcommand("describe", Describe::new),
                 new Subcommand("health", HealthCommand::new),
@@ -53,12 +45,6 @@ final class ClusterCommand implements Callable<Integer>, Subcommand.Group {
                 new Subcommand("drain", ClusterAdminCommands.Drain::new),
                 new Subcommand("decommission", DecommissionCommand::new),
                 new Subcommand("remove-broker", ClusterAdminCommands.RemoveBroker::new));
-    }
-
-    @Override
-    public Integer call() {
-        spec.commandLine().usage(spec.commandLine().getErr());
-        return CommandLine.ExitCode.USAGE;
     }
 
     /// `weir cluster describe`.

@@ -7,18 +7,15 @@ import dev.weir.metadata.quorum.VoterDirectory;
 import dev.weir.replica.storage.DataDirectory;
 
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.ZoneOffset;
-import java.time.ZonedDateTime;
-import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 
@@ -54,25 +51,12 @@ import java.util.concurrent.Callable;
         })
 final class DiscardHistoryCommand implements Callable<Integer> {
 
-    private static final DateTimeFormatter TIME =
-            DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss.SSS'Z'", Locale.ROOT);
-
-    @Option(
-            names = "--config",
-            required = true,
-            paramLabel = "FILE",
-            description = "The node's configuration file.")
-    private Path file = Path.of("");
+    @Mixin private NodeConfigOption configFile = new NodeConfigOption();
 
     @Option(names = "--execute", description = "Move the files.")
     private boolean isExecuted;
 
-    @Option(
-            names = "--output",
-            paramLabel = "text|json",
-            defaultValue = "text",
-            description = "Output format. Default: ${DEFAULT-VALUE}.")
-    private ClientCommand.OutputFormat output = ClientCommand.OutputFormat.TEXT;
+    @Mixin private OutputOption output = new OutputOption();
 
     @Spec
     @SuppressWarnings("NullAway.Init") // set by picocli
@@ -80,7 +64,7 @@ final class DiscardHistoryCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        var config = BrokerConfig.load(file);
+        var config = configFile.load();
         var metadata = config.metadataDir();
         var identity =
                 MetadataQuorum.identityOf(metadata)
@@ -92,7 +76,7 @@ final class DiscardHistoryCommand implements Callable<Integer> {
         directories.addAll(config.extraDataDirs());
         directories.forEach(directory -> requireOwnedByNode(directory, clusterId, config.nodeId()));
         long replicas = directories.stream().mapToLong(ReplicaQuarantiner::count).sum();
-        var name = ReplicaQuarantiner.PREFIX + TIME.format(ZonedDateTime.now(ZoneOffset.UTC));
+        var name = ReplicaQuarantiner.PREFIX + DirectoryTimestamp.now();
         if (isExecuted) {
             MetadataQuorum.discardLog(
                     metadata,
@@ -140,7 +124,7 @@ final class DiscardHistoryCommand implements Callable<Integer> {
 
     private void print(BrokerConfig config, List<Path> directories, long replicas, String name) {
         var out = spec.commandLine().getOut();
-        if (output == ClientCommand.OutputFormat.JSON) {
+        if (output.isJson()) {
             out.println(
                     JsonBuilder.object()
                             .put("nodeId", config.nodeId())

@@ -4,14 +4,10 @@ package dev.weir.cli;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 import java.util.List;
-import java.util.concurrent.Callable;
 
 /// The `weir explain` command group, which diagnoses the cluster, a partition, a record or a
 /// consumer group and suggests remedies.
@@ -21,25 +17,15 @@ import java.util.concurrent.Callable;
         description =
                 "Diagnoses the cluster, a partition, a record or a consumer group: why it is"
                         + " unavailable, lagging or not visible, and what to do.")
-final class ExplainCommand implements Callable<Integer>, Subcommand.Group {
-
-    @Spec
-    @SuppressWarnings("NullAway.Init") // set by picocli
-    private CommandSpec spec;
+final class ExplainCommand extends Subcommand.Group {
 
     @Override
-    public List<Subcommand> subcommands() {
+    List<Subcommand> subcommands() {
         return List.of(
                 new Subcommand("cluster", ExplainCluster::new),
                 new Subcommand("partition", ExplainPartition::new),
                 new Subcommand("record", ExplainRecord::new),
                 new Subcommand("group", ExplainGroup::new));
-    }
-
-    @Override
-    public Integer call() {
-        spec.commandLine().usage(spec.commandLine().getErr());
-        return CommandLine.ExitCode.USAGE;
     }
 
     /// `weir explain cluster`.

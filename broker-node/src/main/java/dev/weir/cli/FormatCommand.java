@@ -11,11 +11,11 @@ import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-import java.nio.file.Path;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
@@ -42,21 +42,11 @@ import java.util.stream.Stream;
         })
 final class FormatCommand implements Callable<Integer> {
 
-    @Option(
-            names = "--config",
-            required = true,
-            paramLabel = "FILE",
-            description = "The node's configuration file.")
-    private Path file = Path.of("");
+    @Mixin private NodeConfigOption configFile = new NodeConfigOption();
 
     @ArgGroup private @Nullable ClusterOptions cluster;
 
-    @Option(
-            names = "--output",
-            paramLabel = "text|json",
-            defaultValue = "text",
-            description = "Output format. Default: ${DEFAULT-VALUE}.")
-    private ClientCommand.OutputFormat output = ClientCommand.OutputFormat.TEXT;
+    @Mixin private OutputOption output = new OutputOption();
 
     @Spec
     @SuppressWarnings("NullAway.Init") // set by picocli
@@ -80,14 +70,14 @@ final class FormatCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        var config = BrokerConfig.load(file);
+        var config = configFile.load();
         config.warnings().forEach(line -> spec.commandLine().getErr().println("warning: " + line));
         var clusterId = clusterId(config.find(BrokerConfigKey.CLUSTER_ID));
         boolean isMetadataNew = MetadataQuorum.identityOf(config.metadataDir()).isEmpty();
         if (isMetadataNew && cluster != null && cluster.id != null && config.startsOwnQuorum()) {
             throw new CommandFailedException(
                     "quorum.voters in %s has no directory id, so this node would start a second quorum with the id of an existing cluster: set cluster.bootstrap to join that cluster, or use --new-cluster"
-                            .formatted(file));
+                            .formatted(configFile.path()));
         }
         var voter = NodeDirectoryInitializer.format(config, clusterId);
         if (isMetadataNew) {
@@ -96,7 +86,7 @@ final class FormatCommand implements Callable<Integer> {
         var out = spec.commandLine().getOut();
         // An observer has no entry. If it were in quorum.voters, the voters would wait for it.
         var isVoter = !config.isObserver();
-        if (output == ClientCommand.OutputFormat.JSON) {
+        if (output.isJson()) {
             out.println(
                     JsonBuilder.object()
                             .put("clusterId", clusterId.toString())
@@ -160,7 +150,7 @@ final class FormatCommand implements Callable<Integer> {
             throw new CommandFailedException(
                     "%s sets cluster.id=%s: remove that line, or omit %s"
                             .formatted(
-                                    file,
+                                    configFile.path(),
                                     configured,
                                     requested == null ? "--new-cluster" : "--cluster-id"));
         }

@@ -9,19 +9,15 @@ import dev.weir.client.WeirClient;
 
 import org.jspecify.annotations.Nullable;
 
-import picocli.CommandLine;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.OptionalLong;
-import java.util.concurrent.Callable;
 
 /// The `weir group` command group, which lists, describes, configures and deletes consumer groups
 /// and resets their offsets.
@@ -29,26 +25,16 @@ import java.util.concurrent.Callable;
         name = "group",
         mixinStandardHelpOptions = true,
         description = "Shows, configures and deletes consumer groups, and resets their offsets.")
-final class GroupCommand implements Callable<Integer>, Subcommand.Group {
-
-    @Spec
-    @SuppressWarnings("NullAway.Init") // set by picocli
-    private CommandSpec spec;
+final class GroupCommand extends Subcommand.Group {
 
     @Override
-    public List<Subcommand> subcommands() {
+    List<Subcommand> subcommands() {
         return List.of(
                 new Subcommand("list", ListGroups::new),
                 new Subcommand("describe", Describe::new),
                 new Subcommand("reset-offsets", ResetOffsets::new),
                 new Subcommand("config", GroupConfigCommand::new),
                 new Subcommand("delete", Delete::new));
-    }
-
-    @Override
-    public Integer call() {
-        spec.commandLine().usage(spec.commandLine().getErr());
-        return CommandLine.ExitCode.USAGE;
     }
 
     /// `weir group list`.

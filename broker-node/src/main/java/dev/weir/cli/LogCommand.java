@@ -10,8 +10,8 @@ import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordFormatException;
 import dev.weir.record.RecordReader;
 
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -30,24 +30,14 @@ import java.util.concurrent.Callable;
         description =
                 "Inspects log segment files. Stop the node first, because a log that is being"
                         + " written may appear to end in an incomplete batch.")
-final class LogCommand implements Callable<Integer>, Subcommand.Group {
-
-    @Spec
-    @SuppressWarnings("NullAway.Init") // set by picocli
-    private CommandSpec spec;
+final class LogCommand extends Subcommand.Group {
 
     @Override
-    public List<Subcommand> subcommands() {
+    List<Subcommand> subcommands() {
         return List.of(
                 new Subcommand("dump", Dump::new),
                 new Subcommand("verify", Verify::new),
                 new Subcommand("restore", LogRestoreCommand::new));
-    }
-
-    @Override
-    public Integer call() {
-        spec.commandLine().usage(spec.commandLine().getErr());
-        return CommandLine.ExitCode.USAGE;
     }
 
     /// The base class of `dump` and `verify`, which scan segment files.
@@ -57,12 +47,7 @@ final class LogCommand implements Callable<Integer>, Subcommand.Group {
                 description = "A segment file, or a directory to search recursively for segments.")
         private Path path = Path.of("");
 
-        @Option(
-                names = "--output",
-                paramLabel = "text|json",
-                defaultValue = "text",
-                description = "Output format. Default: ${DEFAULT-VALUE}.")
-        private ClientCommand.OutputFormat output = ClientCommand.OutputFormat.TEXT;
+        @Mixin private OutputOption output = new OutputOption();
 
         @Spec
         @SuppressWarnings("NullAway.Init") // set by picocli
@@ -102,7 +87,7 @@ final class LogCommand implements Callable<Integer>, Subcommand.Group {
         }
 
         final boolean isJsonOutput() {
-            return output == ClientCommand.OutputFormat.JSON;
+            return output.isJson();
         }
 
         final void println(Object line) {

@@ -11,16 +11,13 @@ import dev.weir.metadata.quorum.QuorumRecovery;
 import dev.weir.metadata.quorum.QuorumRecovery.Plan;
 
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 import java.io.PrintWriter;
 import java.nio.file.Path;
-import java.time.ZoneOffset;
-import java.time.ZonedDateTime;
-import java.time.format.DateTimeFormatter;
-import java.util.Locale;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 
@@ -53,25 +50,12 @@ import java.util.concurrent.Callable;
             "  weir recover-quorum --config weir.properties --execute"
         })
 final class RecoverQuorumCommand implements Callable<Integer> {
-    private static final DateTimeFormatter TIME =
-            DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss.SSS'Z'", Locale.ROOT);
-
-    @Option(
-            names = "--config",
-            required = true,
-            paramLabel = "FILE",
-            description = "The node's configuration file.")
-    private Path file = Path.of("");
+    @Mixin private NodeConfigOption configFile = new NodeConfigOption();
 
     @Option(names = "--execute", description = "Make this node the only voter.")
     private boolean isExecuted;
 
-    @Option(
-            names = "--output",
-            paramLabel = "text|json",
-            defaultValue = "text",
-            description = "Output format. Default: ${DEFAULT-VALUE}.")
-    private ClientCommand.OutputFormat output = ClientCommand.OutputFormat.TEXT;
+    @Mixin private OutputOption output = new OutputOption();
 
     @Spec
     @SuppressWarnings("NullAway.Init") // set by picocli
@@ -79,18 +63,14 @@ final class RecoverQuorumCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        var config = BrokerConfig.load(file);
+        var config = configFile.load();
         var configured = new TreeMap<Integer, Endpoint>();
         config.quorumVoters()
                 .forEach(voter -> configured.put(voter.nodeId(), endpoint(voter.address())));
         var address =
                 configured.getOrDefault(
                         config.nodeId(), endpoint(config.quorumAdvertisedAddress()));
-        var backup =
-                config.metadataDir()
-                        .resolve(
-                                "before-recovery-"
-                                        + TIME.format(ZonedDateTime.now(ZoneOffset.UTC)));
+        var backup = config.metadataDir().resolve("before-recovery-" + DirectoryTimestamp.now());
         Plan plan;
         try (var recovery = open(config)) {
             plan = recovery.plan(configured);
@@ -106,7 +86,7 @@ final class RecoverQuorumCommand implements Callable<Integer> {
                                 .orElseThrow()
                                 .directoryId());
         var out = spec.commandLine().getOut();
-        if (output == ClientCommand.OutputFormat.JSON) {
+        if (output.isJson()) {
             out.println(json(plan, voter, backup));
         } else {
             print(out, plan, voter, backup);

@@ -2,8 +2,11 @@
 package dev.weir.cli;
 
 import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
 
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 
 /// The name and factory of a CLI subcommand. Commands are created lazily, so that picocli inspects
@@ -14,10 +17,20 @@ import java.util.function.Supplier;
 record Subcommand(String name, Supplier<Object> factory) {
 
     /// A command that only groups subcommands, such as `weir topic`.
-    interface Group {
+    abstract static class Group implements Callable<Integer> {
+        @Spec
+        @SuppressWarnings("NullAway.Init") // set by picocli
+        private CommandSpec spec;
 
         /// Returns the subcommands in the order in which `--help` lists them.
-        List<Subcommand> subcommands();
+        abstract List<Subcommand> subcommands();
+
+        /// Prints the usage, because no subcommand was given.
+        @Override
+        public final Integer call() {
+            spec.commandLine().usage(spec.commandLine().getErr());
+            return CommandLine.ExitCode.USAGE;
+        }
     }
 
     /// Registers subcommands with `parent`, recursively. If the first argument names one, only that

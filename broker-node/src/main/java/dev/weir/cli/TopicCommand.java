@@ -16,13 +16,10 @@ import dev.weir.metadata.config.ConfigUnit;
 
 import org.jspecify.annotations.Nullable;
 
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 import java.io.PrintWriter;
 import java.time.Instant;
@@ -30,26 +27,21 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.concurrent.Callable;
 
 /// The `weir topic` command group, which creates, describes, alters and deletes topics.
 @Command(
         name = "topic",
         mixinStandardHelpOptions = true,
         description = "Creates, describes, alters and deletes topics.")
-final class TopicCommand implements Callable<Integer>, Subcommand.Group {
+final class TopicCommand extends Subcommand.Group {
 
     static final String LIST_HINT = "'weir topic list' lists the topics";
     static final String CONFIG_HELP =
             "Set a configuration key; see docs/reference/configuration.md. Durations and sizes may"
                     + " have a unit: 30m, 12h, 7d, 10GiB.";
 
-    @Spec
-    @SuppressWarnings("NullAway.Init") // set by picocli
-    private CommandSpec spec;
-
     @Override
-    public List<Subcommand> subcommands() {
+    List<Subcommand> subcommands() {
         return List.of(
                 new Subcommand("create", Create::new),
                 new Subcommand("list", ListTopicsCommand::new),
@@ -59,12 +51,6 @@ final class TopicCommand implements Callable<Integer>, Subcommand.Group {
                 new Subcommand("delete-records", DeleteRecordsCommand::new),
                 new Subcommand("salvage", SalvageCommand::new),
                 new Subcommand("resend", ResendCommand::new));
-    }
-
-    @Override
-    public Integer call() {
-        spec.commandLine().usage(spec.commandLine().getErr());
-        return CommandLine.ExitCode.USAGE;
     }
 
     /// `weir topic create`.

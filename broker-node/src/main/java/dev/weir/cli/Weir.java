@@ -9,15 +9,12 @@ import dev.weir.broker.logging.Logging;
 
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 
 /// The entry point of the `weir` binary. It parses the arguments, runs the subcommand, and converts
@@ -40,16 +37,12 @@ import java.util.stream.Stream;
             "Then:         weir dev, and in another terminal: weir topic create orders",
             "More:         weir COMMAND --help"
         })
-public final class Weir implements Callable<Integer>, Subcommand.Group {
+public final class Weir extends Subcommand.Group {
 
     /// The character that the JVM substitutes for undecodable bytes in an argument. Such arguments
     /// are rejected because distinct names would become equal, so that, for example, two groups
     /// would share offsets.
     private static final char UNREADABLE = '\uFFFD';
-
-    @Spec
-    @SuppressWarnings("NullAway.Init") // set by picocli
-    private CommandSpec spec;
 
     /// Runs one command and exits with its exit code.
     public static void main(String[] args) {
@@ -136,7 +129,7 @@ public final class Weir implements Callable<Integer>, Subcommand.Group {
     }
 
     @Override
-    public List<Subcommand> subcommands() {
+    List<Subcommand> subcommands() {
         return List.of(
                 new Subcommand("quickstart", QuickstartCommand::new),
                 new Subcommand("dev", DevCommand::new),
@@ -157,13 +150,6 @@ public final class Weir implements Callable<Integer>, Subcommand.Group {
                 new Subcommand("bench", BenchCommand::new),
                 new Subcommand("proto", ProtoCommand::new),
                 new Subcommand("completion", CompletionCommand::new));
-    }
-
-    /// Prints the usage when no subcommand is given.
-    @Override
-    public Integer call() {
-        spec.commandLine().usage(spec.commandLine().getErr());
-        return CommandLine.ExitCode.USAGE;
     }
 
     private static void configureLogging() {

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import picocli.CommandLine.Option;
+
+/// The `--output` option.
+final class OutputOption {
+    /// The value of `--output`.
+    enum Format {
+        /// Human-readable text.
+        TEXT,
+        /// JSON for scripts, printed as the last line on standard output.
+        JSON
+    }
+
+    @Option(
+            names = "--output",
+            paramLabel = "text|json",
+            defaultValue = "text",
+            description = "Output format. Default: ${DEFAULT-VALUE}.")
+    private Format format = Format.TEXT;
+
+    boolean isJson() {
+        return format == Format.JSON;
+    }
+}
