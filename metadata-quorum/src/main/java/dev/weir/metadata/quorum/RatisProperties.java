@@ -58,8 +58,11 @@ final class RatisProperties {
         RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, ms(2_000));
         RaftServerConfigKeys.Rpc.setSlownessTimeout(properties, ms(10_000));
         RaftServerConfigKeys.Notification.setNoLeaderTimeout(properties, ms(10_000));
-        // By default, a peer that has been unreachable for 20 s is retried only every 5 s.
-        RaftServerConfigKeys.Log.Appender.setRetryPolicy(properties, "1ms,10, 200ms,100000");
+        // By default, a peer that has been unreachable for 20 s is retried only every 5 s. After
+        // the
+        // last listed attempt, Ratis retries without a delay.
+        RaftServerConfigKeys.Log.Appender.setRetryPolicy(
+                properties, "1ms,10, 200ms," + Integer.MAX_VALUE);
     }
 
     private static void log(RaftProperties properties, QuorumConfig.SnapshotConfig snapshots) {

@@ -126,7 +126,14 @@ final class VoterCluster implements AutoCloseable {
     }
 
     QuorumTestNode start(int nodeId) {
-        var node = QuorumTestNode.startWithoutController(config(nodeId));
+        return start(nodeId, tuning);
+    }
+
+    /// Starts a node with other settings than the rest of the cluster.
+    QuorumTestNode start(int nodeId, QuorumConfig.Tuning own) {
+        var node =
+                QuorumTestNode.startWithoutController(
+                        QuorumConfigFixtures.with(own, config(nodeId)));
         running.put(nodeId, node);
         return node;
     }

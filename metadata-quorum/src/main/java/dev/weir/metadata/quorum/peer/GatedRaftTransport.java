@@ -5,7 +5,6 @@ import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcFactory;
-import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
@@ -127,12 +126,7 @@ public final class GatedRaftTransport implements RpcType {
         public LogAppender newLogAppender(
                 RaftServer.Division server, LeaderState state, FollowerInfo follower) {
             gate.onFollower(follower);
-            return new GrpcLogAppender(server, state, follower) {
-                @Override
-                public GrpcServicesImpl getServerRpc() {
-                    return transport();
-                }
-            };
+            return new WaitingLogAppender(server, state, follower, transport());
         }
     }
 }
