@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 /// A throttled push needs both a grant from this node's outgoing throttle and credit from the
 /// follower's incoming throttle. In addition, every byte that is appended to the log during the
 /// session lets one byte pass unthrottled. The follower's backlog therefore shrinks at the
-/// throttled rate, however fast the partition is written.
+/// throttled rate, however fast the partition is written. Unused exemptions are kept only up to
+/// [#MAX_EXEMPT_BYTES].
 ///
 /// Not thread-safe: confined to the partition's mailbox.
 final class CatchUpPacer {
@@ -22,6 +23,10 @@ final class CatchUpPacer {
     /// Reads end at a batch boundary. This margin lets one push use up a whole grant, instead of
     /// leaving a remainder for a second, tiny push.
     private static final int READ_MARGIN_BYTES = 16 << 10;
+
+    /// The maximum number of unused exempt bytes that are kept when more are appended. It covers a
+    /// short pause of the stream, and limits the burst after a long one.
+    static final int MAX_EXEMPT_BYTES = 4 * FollowerPushStream.WINDOW_BYTES;
 
     private final CatchUpThrottle.Share share;
 
@@ -44,7 +49,7 @@ final class CatchUpPacer {
     }
 
     void onAppended(long bytes) {
-        exemptBytes += bytes;
+        exemptBytes = Math.min(exemptBytes, MAX_EXEMPT_BYTES) + bytes;
     }
 
     void onAck(ReplicaMessage.Ack ack) {
