@@ -32,6 +32,7 @@ public final class QuarantinedLogs {
 
     private static final Logger LOG = LoggerFactory.getLogger(QuarantinedLogs.class);
     private static final String SUFFIX = ".damaged";
+    private static final String ORPHAN_SUFFIX = ".orphaned";
 
     private final Disk disk;
     private final Path path;
@@ -83,6 +84,18 @@ public final class QuarantinedLogs {
         var name = entry.getFileName().toString();
         return TopicIdPartition.ofDirectoryName(name.substring(0, name.indexOf('.')))
                 .map(partition -> new PendingLog(partition, entry, endOffset));
+    }
+
+    /// Renames a quarantined log to `*.orphaned`, which is never deleted. Durable on return.
+    ///
+    /// @param quarantined the result of [#add]
+    /// @return the new path of the directory
+    public Path keepAsOrphan(Path quarantined) {
+        var name = quarantined.getFileName().toString();
+        var kept = path.resolve(name.replace(SUFFIX, ORPHAN_SUFFIX));
+        disk.rename(quarantined, kept);
+        disk.syncDirectory(path);
+        return kept;
     }
 
     /// Records that the partition's log is complete again. Durable on return.

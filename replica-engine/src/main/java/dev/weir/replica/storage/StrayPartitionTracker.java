@@ -135,7 +135,7 @@ final class StrayPartitionTracker {
 
     /// Removes the files that an earlier replica left behind, before a reassignment adds a new one.
     /// The old log may have keys whose tombstones the other replicas have since removed. A possible
-    /// orphan is quarantined instead of deleted. Blocks on the disk.
+    /// orphan is renamed instead, and left for an operator to delete. Blocks on the disk.
     ///
     /// Does nothing for the first image, in which the files belong to the replica that is being
     /// added.
@@ -145,7 +145,8 @@ final class StrayPartitionTracker {
                 return;
             }
             if (firstSeenMs.containsKey(id) && mayBeOrphan(id)) {
-                var path = directory.quarantineLog(id, clocks.wallMs().getAsLong());
+                var moved = directory.quarantineLog(id, clocks.wallMs().getAsLong());
+                var path = directory.quarantine().keepAsOrphan(moved);
                 directory.quarantine().markRefilled(id);
                 LOG.atWarn()
                         .addKeyValue("partition", id)

@@ -662,6 +662,31 @@ class DataDirectoryTest {
     }
 
     @Test
+    void neverDeletesAnOrphanThatANewReplicaReplaces() throws IOException {
+        try (var directory = formatted()) {
+            directory.onRegistered(1);
+            directory.partitions().apply(1, assigned(2, 1, 0));
+            accepted(partition(directory, 0), "a");
+        }
+        try (var directory = open()) {
+            directory.onRegistered(2);
+            directory.partitions().apply(2, assigned(2, 2, 1));
+            directory.strays().recordOrigin(METADATA_ID, 2, () -> 2);
+
+            directory.strays().discardLeftovers(id(0));
+        }
+        new QuarantinedLogs(disk, path()).deleteExpired(Long.MAX_VALUE, _ -> false);
+
+        try (var entries = Files.list(path())) {
+            assertThat(entries.map(entry -> entry.getFileName().toString()))
+                    .filteredOn(name -> name.startsWith(id(0).directoryName()))
+                    .singleElement()
+                    .asString()
+                    .endsWith(".orphaned");
+        }
+    }
+
+    @Test
     void keepsStrayThatIsAssignedAgain() {
         try (var directory = formatted()) {
             directory.onRegistered(1);
