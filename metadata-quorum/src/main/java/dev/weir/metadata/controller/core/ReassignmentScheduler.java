@@ -182,8 +182,25 @@ final class ReassignmentScheduler {
 
     private static ReassignmentStage stage(
             TopicIdPartition id, PartitionState state, DecisionContext context) {
-        return ReassignmentStage.of(
-                context.image(), id, state, node -> isAvailable(id, state, node, context));
+        var stage =
+                ReassignmentStage.of(
+                        context.image(), id, state, node -> isAvailable(id, state, node, context));
+        return stage instanceof ReassignmentStage.TooFewInSync(int inSync, int required)
+                        && inSync > 0
+                        && inSync + countFullInElr(id, state, context) >= required
+                ? new ReassignmentStage.Ready()
+                : stage;
+    }
+
+    /// Counts the live target replicas that have all committed records, but cannot rejoin the ISR
+    /// because their disks are full. They count as in sync, since only completed reassignments may
+    /// free those disks. A partition with an ELR commits nothing, so they miss no records.
+    private static long countFullInElr(
+            TopicIdPartition id, PartitionState state, DecisionContext context) {
+        return state.elr().stream()
+                .filter(state.targetReplicas()::contains)
+                .filter(node -> context.isFull(id, node) && context.isLive(id, state, node))
+                .count();
     }
 
     private static boolean isAvailable(

@@ -152,6 +152,47 @@ class ReassignmentTest {
     }
 
     @Test
+    void completesIfTheDisksOfAllOriginalReplicasAreFull() {
+        var context = allFullAfterNode4CaughtUp(1, 2, 4);
+        assertThat(p0(image).isr()).containsExactly(4);
+
+        image = image.with(ReassignmentScheduler.nextBatch(context));
+
+        assertThat(p0(image).replicas()).containsExactly(1, 2, 4);
+        assertThat(p0(image).leader()).hasValue(4);
+        assertThat(p0(image).elr()).containsExactly(1, 2);
+    }
+
+    @Test
+    void fullReplicaCountsOnlyIfItIsLiveAndHasAllCommittedRecords() {
+        reassign(1, 2, 4);
+        image = image.with(List.of(isrChange(1, 2, 4)));
+        image = image.with(List.of(isrChange(1, 4), new BrokerFenced(1, 1)));
+        image = image.with(ControllerMaintenance.reconcilePartitions(allLive(image), 1));
+        assertThat(p0(image).elr()).containsExactly(1);
+
+        assertThat(ReassignmentScheduler.nextBatch(withFullDisks(1, 2))).isEmpty();
+    }
+
+    @Test
+    void doesNotCompleteWithOnlyFullReplicas() {
+        allFullAfterNode4CaughtUp(1, 2, 4);
+        image = image.with(accepted(decide(P0, 1, 2)).records());
+
+        assertThat(ReassignmentScheduler.nextBatch(withFullDisks(1, 2, 3))).isEmpty();
+    }
+
+    private DecisionContext allFullAfterNode4CaughtUp(Integer... target) {
+        reassign(target);
+        image = image.with(List.of(isrChange(1, 2, 3, 4)));
+        image =
+                image.with(
+                        ControllerMaintenance.reconcilePartitions(
+                                withFullDisks(1, 2, 3), Integer.MAX_VALUE));
+        return withFullDisks(1, 2, 3);
+    }
+
+    @Test
     void replicationFactorChangesOnlyOnCompletion() {
         reassign(1, 2, 3, 4, 5);
         setIsr(1, 2, 3, 4);
@@ -258,8 +299,20 @@ class ReassignmentTest {
         assertThat(image.with(List.of(new TopicDeleted(TOPIC))).topics().reassigning()).isEmpty();
     }
 
-    private DecisionContext withFault(int nodeId, ReplicaFault fault) {
+    private DecisionContext withFullDisks(int... nodeIds) {
         var context = allLive(image);
+        for (int nodeId : nodeIds) {
+            withFault(context, nodeId, ReplicaFault.FULL);
+        }
+        return context;
+    }
+
+    private DecisionContext withFault(int nodeId, ReplicaFault fault) {
+        return withFault(allLive(image), nodeId, fault);
+    }
+
+    private static DecisionContext withFault(
+            DecisionContext context, int nodeId, ReplicaFault fault) {
         context.faults()
                 .put(
                         new ControllerCommand.ReportFaultyReplicas(
