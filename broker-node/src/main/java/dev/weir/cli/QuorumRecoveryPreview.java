@@ -119,10 +119,9 @@ final class QuorumRecoveryPreview {
         if (!reassigning.isEmpty()) {
             out.printf("  %d being reassigned%s%n", reassigning.size(), list(reassigning));
             out.println(
-                    "Warning: these reassignments may have completed, so that only the target"
-                        + " replicas have the records. Copy their files before you start any node,"
-                        + " and do not cancel or change the reassignments; see"
-                        + " docs/guides/disaster-recovery.md.");
+                    "These reassignments may have completed. Queued ones are cancelled. The other"
+                        + " partitions stay offline until all their replicas are running, or you"
+                        + " elect a leader; see docs/guides/disaster-recovery.md.");
         }
         out.println();
         out.println("May be lost:");

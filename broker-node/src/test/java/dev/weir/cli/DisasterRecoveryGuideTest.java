@@ -22,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 
 /// Tests the procedures of docs/guides/disaster-recovery.md with the documented commands.
 @Tag("long")
@@ -115,6 +116,42 @@ class DisasterRecoveryGuideTest {
         cluster.awaitHealthy();
         produce("orders", "new");
         assertRecords("kept", "new");
+    }
+
+    @Test
+    void reassignmentThatOnlyLostVotersCompletedKeepsItsRecordsWhenCancelled() throws IOException {
+        cluster.startVoters(3);
+        cluster.addBrokers(1, 4, 5);
+        cluster.run("topic create orders --partitions 1 --replication-factor 1").succeeded();
+        cluster.run("cluster reassign orders --partition 0 --to 4 --wait").succeeded();
+        var values = Collections.nCopies(8, "x".repeat(500_000)).toArray(String[]::new);
+        produce("orders", values);
+        cluster.run("cluster config --config replica.catchup.bytes.per.second=1024").succeeded();
+        cluster.run("cluster reassign orders --partition 0 --to 5").succeeded();
+        CliRunResult.await(
+                () -> cluster.runOn(1, "cluster reassignments"), out -> out.contains("catch up"));
+        cluster.stop(1);
+        cluster.run("cluster config --config replica.catchup.bytes.per.second=1000000000")
+                .succeeded();
+        CliRunResult.await(
+                () -> cluster.runOn(4, "cluster reassignments"), out -> !out.contains("orders"));
+        cluster.stop(4, 5);
+        cluster.loseDisk(2);
+        cluster.loseDisk(3);
+
+        assertThat(recoverQuorum(" --execute").succeeded()).contains("being reassigned: orders-0");
+        cluster.start(1, 4);
+
+        assertThat(cluster.run("cluster reassignments --cancel orders").err())
+                .contains("cannot cancel");
+        cluster.run("cluster config --config replica.catchup.bytes.per.second=1000000000")
+                .succeeded();
+        cluster.run("cluster reassign orders --partition 0 --to 4").succeeded();
+        cluster.start(5);
+        CliRunResult.await(
+                () -> cluster.run("cluster reassignments"), out -> !out.contains("orders"));
+        cluster.stop(5);
+        assertRecords(values);
     }
 
     private CliRunResult recoverQuorum(String options) {

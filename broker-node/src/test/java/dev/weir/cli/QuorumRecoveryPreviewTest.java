@@ -40,6 +40,6 @@ class QuorumRecoveryPreviewTest {
 
         new QuorumRecoveryPreview(1, plan).print(new PrintWriter(text));
 
-        assertThat(text.toString()).contains("1 being reassigned: orders-1", "do not cancel");
+        assertThat(text.toString()).contains("1 being reassigned: orders-1", "stay offline");
     }
 }

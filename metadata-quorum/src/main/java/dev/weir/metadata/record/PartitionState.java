@@ -25,8 +25,8 @@ import java.util.UUID;
 /// @param isr the in-sync replicas; a record is committed when all of them have it
 /// @param elr the eligible leader replicas, which are not in sync but have all committed records
 ///   (KIP-966)
-/// @param recovering the replicas removed from the ISR or ELR after an unclean restart; see
-///   [PartitionChanged]
+/// @param recovering the replicas removed from the ISR or ELR after an unclean restart (see
+///   [PartitionChanged]), or all replicas if a quorum recovery interrupted a reassignment
 /// @param leader the leader's node id, or empty if the partition is offline
 /// @param leaderEpoch increases with every change of leader, and when a replica is removed
 /// @param partitionEpoch increases by one with every change of leadership or membership

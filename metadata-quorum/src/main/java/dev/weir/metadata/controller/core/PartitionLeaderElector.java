@@ -210,6 +210,14 @@ final class PartitionLeaderElector {
                 || !members.stream().allMatch(n -> context.isLive(id, partition, n))) {
             return OptionalInt.empty();
         }
+        return longestLog(id, members, context);
+    }
+
+    /// Returns the member with the longest log, or empty until all have reported their log ends.
+    ///
+    /// @param members live `recovering` replicas; not empty
+    static OptionalInt longestLog(
+            TopicIdPartition id, List<Integer> members, DecisionContext context) {
         if (members.size() == 1) {
             return OptionalInt.of(members.getFirst());
         }

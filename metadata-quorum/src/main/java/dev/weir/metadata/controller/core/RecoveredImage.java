@@ -12,8 +12,10 @@ import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.ProducerIdsAllocated;
+import dev.weir.metadata.record.ReplicasChanged;
 
 import java.util.ArrayList;
+import java.util.List;
 import java.util.OptionalInt;
 import java.util.UUID;
 
@@ -32,8 +34,9 @@ public final class RecoveredImage {
 
     /// Returns the recovered image, in which all brokers are fenced and no partition has a leader.
     ///
-    /// The ISR and ELR are unchanged, and no epoch is marked as unclean. A replica that has more
-    /// committed records than the next leader therefore keeps them and reports that leader.
+    /// Except in partitions that are being reassigned, the ISR and ELR are unchanged, and no epoch
+    /// is marked as unclean. A replica that has more committed records than the next leader
+    /// therefore keeps them and reports that leader.
     ///
     /// @param last the survivor's latest image
     /// @param metadataId a new random id for the metadata log. It makes brokers keep the files of
@@ -46,8 +49,13 @@ public final class RecoveredImage {
         }
         for (var topic : last.topics().all()) {
             for (int index = 0; index < topic.partitions().size(); index++) {
-                var next = withoutLeader(topic.partitions().get(index));
-                records.add(PartitionChanged.to(topic.topicId(), index, next));
+                var state = topic.partitions().get(index);
+                var next = withoutLeader(state);
+                records.add(
+                        state.isReassigning()
+                                ? new ReplicasChanged(
+                                        topic.topicId(), index, withReassignmentInDoubt(next))
+                                : PartitionChanged.to(topic.topicId(), index, next));
             }
         }
         records.add(new ProducerIdsAllocated(last.nextProducerId() + SKIPPED_PRODUCER_IDS, 1));
@@ -69,6 +77,25 @@ public final class RecoveredImage {
                 brokers,
                 next.configs(),
                 next.nextProducerId());
+    }
+
+    /// The lost voters may have completed or cancelled the reassignment, so any replica may have
+    /// been deleted, and any may be the only copy. All replicas therefore become `recovering`: none
+    /// is removed until the longest log has been elected.
+    ///
+    /// A target with nodes that were not added yet is cancelled, because their new replicas would
+    /// replace the orphans that may hold the records.
+    private static PartitionState withReassignmentInDoubt(PartitionState state) {
+        if (state.addedReplicas().isEmpty()) {
+            return state.toBuilder().targetReplicas(List.of()).build();
+        }
+        var isStarted = state.replicas().containsAll(state.targetReplicas());
+        return state.toBuilder()
+                .targetReplicas(isStarted ? state.targetReplicas() : state.originalReplicas())
+                .isr(List.of())
+                .elr(List.of())
+                .recovering(state.replicas())
+                .build();
     }
 
     private static PartitionState withoutLeader(PartitionState state) {

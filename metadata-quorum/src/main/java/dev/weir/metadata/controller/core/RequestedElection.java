@@ -107,12 +107,26 @@ final class RequestedElection {
                 : Optional.of(PartitionTransitions.withUncleanLeader(state, state.leader()));
     }
 
-    /// Runs an unclean election. Prefers `recovering` replicas, because they once had all committed
-    /// records.
+    /// Runs an unclean election. Prefers the `recovering` replica with the longest log, because it
+    /// has the most committed records.
     private static Optional<PartitionState> unclean(
             TopicIdPartition id, PartitionState state, DecisionContext context) {
         if (state.leader().isPresent()) {
             return confirmUncleanLeader(state);
+        }
+        var live =
+                state.recovering().stream()
+                        .filter(node -> context.isLive(id, state, node))
+                        .toList();
+        if (!live.isEmpty()) {
+            var longest = PartitionLeaderElector.longestLog(id, live, context);
+            if (longest.isPresent()) {
+                return Optional.of(PartitionTransitions.electUnclean(state, longest.getAsInt()));
+            }
+            if (state.isReassigning()) {
+                // After a quorum recovery some of them may be empty, so wait for their reports.
+                return Optional.empty();
+            }
         }
         var candidates = new ArrayList<>(state.recovering());
         candidates.addAll(state.replicas());

@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import static dev.weir.metadata.controller.core.ControllerFixtures.P0;
+import static dev.weir.metadata.controller.core.ControllerFixtures.accepted;
+import static dev.weir.metadata.controller.core.ControllerFixtures.allLive;
 import static dev.weir.metadata.controller.core.ControllerFixtures.directory;
 import static dev.weir.metadata.controller.core.ControllerFixtures.incarnation;
 import static dev.weir.metadata.controller.core.ControllerFixtures.register;
+import static dev.weir.metadata.controller.core.ControllerFixtures.rejectionCode;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,15 +16,21 @@ import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.metadata.record.ConfigSet;
+import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionState;
 
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.IntStream;
 
 /// Tests the metadata after a recovery of the quorum, and how a controller continues from it.
 class RecoveredImageTest {
@@ -84,6 +94,102 @@ class RecoveredImageTest {
                 .extracting(BrokerState::nodeId)
                 .containsExactly(4);
         assertThat(partition(after.image).leader()).isEmpty();
+    }
+
+    @Test
+    void reassignedPartitionElectsTheLongestLogAndKeepsItsTarget() {
+        var image = recover(copying(List.of(4, 2, 3), 1, 2, 3));
+
+        assertThat(reconcile(allLive(image))).as("before the logs are compared").isEmpty();
+        var elected = reconcile(onlyNode4HasRecords(allLive(image))).orElseThrow();
+
+        assertThat(elected.leader()).hasValue(4);
+        assertThat(elected.isr()).containsExactly(4);
+        assertThat(elected.targetReplicas()).containsExactly(4, 2, 3);
+    }
+
+    @Test
+    void addedReplicaSurvivesACancelAndAnotherTargetUntilTheLogsAreCompared() {
+        var image = recover(copying(List.of(4, 2, 3), 1, 2, 3));
+
+        assertThat(rejectionCode(reassign(image, List.of())))
+                .isEqualTo(CommandRejection.Code.INVALID_REPLICA_ASSIGNMENT);
+        var changed = image.with(accepted(reassign(image, List.of(1, 2, 3))).records());
+
+        assertThat(partition(changed).replicas()).contains(4);
+        assertThat(ReassignmentScheduler.nextBatch(allLive(changed))).isEmpty();
+    }
+
+    @Test
+    void reassignmentDoesNotCompleteWithAnIsrFromBeforeTheRecovery() {
+        var image = recover(copying(List.of(4), 1, 2, 3, 4));
+        var next = reconcile(allLive(image)).orElse(partition(image));
+
+        assertThat(ReassignmentScheduler.advance(P0, next, allLive(image)).replicas())
+                .containsExactly(1, 2, 3, 4);
+    }
+
+    @Test
+    void uncleanElectionChoosesTheLongestLogOfTheLiveReplicas() {
+        var image = recover(copying(List.of(4), 1, 2, 3));
+        var context = ControllerFixtures.context(image, 1, 4);
+        var command =
+                new ControllerCommand.ElectLeaders(
+                        new TreeSet<>(List.of(P0)), ControllerCommand.ElectionKind.UNCLEAN);
+
+        assertThat(accepted(RequestedElection.decide(command, context)).records()).isEmpty();
+        var decision = RequestedElection.decide(command, onlyNode4HasRecords(context));
+
+        assertThat(partition(image.with(accepted(decision).records())).leader()).hasValue(4);
+    }
+
+    @Test
+    void queuedReassignmentIsCancelledSoThatNoReplicaReplacesAnOrphan() {
+        var queued =
+                ControllerFixtures.partition(3, List.of(1, 2, 3), List.of()).toBuilder()
+                        .targetReplicas(List.of(4))
+                        .build();
+
+        var state = partition(recover(queued));
+
+        assertThat(state.isReassigning()).isFalse();
+        assertThat(state.isr()).containsExactly(1, 2, 3);
+    }
+
+    /// Returns a partition with the original replicas 1 to 3, to which node 4 was added.
+    private static PartitionState copying(List<Integer> target, Integer... isr) {
+        return ControllerFixtures.partition(4, List.of(isr), List.of()).toBuilder()
+                .replicationFactor(3)
+                .targetReplicas(target)
+                .build();
+    }
+
+    /// Returns the recovered image of four brokers, which are live again.
+    private static ClusterImage recover(PartitionState state) {
+        var last = ControllerFixtures.withPartition(ControllerFixtures.live(4), state);
+        return RecoveredImage.of(last, NEW_ID)
+                .with(
+                        IntStream.rangeClosed(1, 4)
+                                .<MetadataRecord>mapToObj(node -> new BrokerUnfenced(node, node))
+                                .toList());
+    }
+
+    private static DecisionContext onlyNode4HasRecords(DecisionContext context) {
+        for (int node = 1; node <= 4; node++) {
+            var end = new ControllerCommand.LogEnd(node == 4 ? 6 : 0, node == 4 ? 100 : 0);
+            context.logEnds().put(P0, node, incarnation(node), end);
+        }
+        return context;
+    }
+
+    private static Optional<PartitionState> reconcile(DecisionContext context) {
+        return PartitionLeaderElector.reconcile(P0, partition(context.image()), context);
+    }
+
+    private static ControllerDecision reassign(ClusterImage image, List<Integer> target) {
+        return CommandDispatcher.decide(
+                new ControllerCommand.AlterReassignments(new TreeMap<>(Map.of(P0, target)), false),
+                allLive(image));
     }
 
     private ClusterImage createTopic() {
