@@ -64,6 +64,10 @@ public final class TestNode implements AutoCloseable {
         var settings = settings(directory, UUID.randomUUID());
         settings.put("metadata.dir", directory.resolve("metadata").toString());
         settings.putAll(overrides);
+        if (overrides.containsKey("cluster.bootstrap")) {
+            // The node joins another node's cluster.
+            settings.remove("quorum.voters");
+        }
         var config = BrokerConfig.of(settings);
         MetadataQuorum.format(config.metadataDir(), config.clusterId(), config.nodeId());
         TestDataDirectories.format(disk, config.dataDir(), config.clusterId(), config.nodeId());

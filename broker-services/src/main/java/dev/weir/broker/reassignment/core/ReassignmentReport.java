@@ -157,9 +157,22 @@ public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingM
                                                 .filter(NodeUsage.Replica::isDiskFull)
                                                 .isPresent())
                         .toList();
-        return full.isEmpty()
-                ? new Condition(State.COPYING, FindingText.nodes(nodes) + " to catch up")
-                : new Condition(State.BLOCKED, "free disk space on " + FindingText.nodes(full));
+        if (full.isEmpty()) {
+            return new Condition(State.COPYING, FindingText.nodes(nodes) + " to catch up");
+        }
+        // The controller counts a full replica that stays only if it is in the ELR.
+        var state = usage.state(id);
+        var eligible =
+                state.elr().stream()
+                        .filter(node -> !state.targetReplicas().contains(node))
+                        .toList();
+        var alternative =
+                eligible.isEmpty() || !state.originalReplicas().containsAll(nodes)
+                        ? ""
+                        : ", or a target that keeps the complete copy on "
+                                + FindingText.nodes(eligible);
+        return new Condition(
+                State.BLOCKED, "free disk space on " + FindingText.nodes(full) + alternative);
     }
 
     private static String describeMissingLeader(ClusterUsage usage, PartitionState state) {

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+
+import dev.weir.api.v1.Acks;
+import dev.weir.api.v1.AppendRequest;
+import dev.weir.api.v1.NewRecord;
+import dev.weir.api.v1.ProduceServiceGrpc;
+import dev.weir.api.v1.RecordSet;
+import dev.weir.api.v1.TopicRef;
+import dev.weir.broker.TestNode;
+import dev.weir.client.TopicDescription;
+import dev.weir.client.WeirClient;
+import dev.weir.log.sim.SimulatedDisk;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+
+/// Tests a reassignment to a new node after the disks of all original replicas have filled up.
+@Tag("long")
+class FullDiskReassignmentTest {
+    private final List<SimulatedDisk> disks =
+            List.of(new SimulatedDisk(), new SimulatedDisk(), new SimulatedDisk());
+    private final List<TestNode> nodes = new ArrayList<>();
+
+    @AfterEach
+    void stop() {
+        disks.forEach(disk -> disk.limitTo(Long.MAX_VALUE));
+        nodes.reversed().forEach(TestNode::close);
+    }
+
+    @Test
+    void reportNamesTheReplicaToKeepAndThatTargetCompletes(@TempDir Path directory) {
+
+        disks.forEach(disk -> start(disk, directory));
+        run("topic create orders --partitions 1 --replication-factor 3").succeeded();
+        run("cluster reassign orders --partition 0 --to 1,2,3 --wait").succeeded();
+        try (var client = WeirClient.connect(bootstrap())) {
+            fillOneAfterAnother(client);
+            start(new SimulatedDisk(), directory);
+
+            run("cluster reassign orders --partition 0 --to 1,2,4").succeeded();
+            CliRunResult.await(
+                    () -> run("cluster reassignments"),
+                    out ->
+                            out.contains(
+                                    "free disk space on nodes 1 and 2, or a target that keeps the"
+                                        + " complete copy on node 3"));
+            run("cluster reassign orders --partition 0 --to 4,3,2 --wait").succeeded();
+
+            assertThat(partition(client).replicas()).containsExactly(4, 3, 2);
+            assertThat(partition(client).isr()).containsExactly(4);
+        }
+    }
+
+    /// Fills the disks in the order of their nodes, which leaves node 3 alone in the ISR.
+    private void fillOneAfterAnother(WeirClient client) {
+        for (int id = 1; id <= disks.size(); id++) {
+            disks.get(id - 1).limitTo(0);
+            long startNs = System.nanoTime();
+            while (id < disks.size()
+                    ? partition(client).isr().contains(id)
+                    : !isRejectedAsFull(id)) {
+                isRejectedAsFull(partition(client).isr().getFirst());
+                assertThat(Duration.ofNanos(System.nanoTime() - startNs))
+                        .isLessThan(Duration.ofSeconds(30));
+            }
+        }
+    }
+
+    /// Appends a record on a node, with `acks=1` so that the size of the ISR does not matter.
+    private boolean isRejectedAsFull(int nodeId) {
+        var record = NewRecord.newBuilder().setValue(ByteString.copyFrom(new byte[50_000]));
+        var request =
+                AppendRequest.newBuilder()
+                        .setTopic(TopicRef.newBuilder().setName("orders"))
+                        .setAcks(Acks.ACKS_LEADER)
+                        .setRecords(RecordSet.newBuilder().addRecords(record));
+        try {
+            ProduceServiceGrpc.newBlockingStub(nodes.get(nodeId - 1).channel())
+                    .append(request.build());
+            return false;
+        } catch (StatusRuntimeException e) {
+            return e.getStatus().getCode() == Status.Code.RESOURCE_EXHAUSTED;
+        }
+    }
+
+    private static TopicDescription.Partition partition(WeirClient client) {
+        return client.admin().describeTopic("orders").partitions().getFirst();
+    }
+
+    private void start(SimulatedDisk disk, Path directory) {
+        int id = nodes.size() + 1;
+        var settings = new TreeMap<String, String>();
+        if (id > 1) {
+            var first = nodes.getFirst().config();
+            settings.put("cluster.id", first.clusterId().toString());
+            settings.put("node.id", String.valueOf(id));
+
+            settings.put("cluster.bootstrap", first.internalListenAddress().toString());
+        }
+        nodes.add(TestNode.startOn(disk, directory.resolve("node-" + id), settings));
+    }
+
+    private String bootstrap() {
+        return "127.0.0.1:" + nodes.getFirst().node().port();
+    }
+
+    private CliRunResult run(String line) {
+        return CliRunResult.of(line + " --bootstrap " + bootstrap());
+    }
+}
