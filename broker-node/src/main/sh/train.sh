@@ -1,6 +1,6 @@
 #!/bin/sh
 # train.sh MODULE   regenerates MODULE/src/main/aot/*.classes, the lists of classes that nodes and CLI commands load.
-# Run it after './mvnw package' when BinaryIT asks for it. Ports 19400 to 19702 must be free.
+# Run it after './mvnw package' when BinaryIT asks for it. Ports 19400 to 19803 must be free.
 set -eu
 LC_ALL=C
 export LC_ALL
@@ -12,11 +12,32 @@ mkfifo "$run/ready"
 dev=
 trap 'if [ -n "$dev" ]; then kill "$dev" && wait "$dev"; fi 2>/dev/null; rm -rf "$run"' EXIT
 
+cd "$module/.."
+. .mvn/find-jdk.sh
+# shellcheck disable=SC2016 # Maven expands the version.
+./mvnw -q -N dependency:copy '-Dartifact=org.apache.kafka:kafka-clients:${kafka.version}' -DoutputDirectory="$run"
+
 # Disable the existing cache, because it loads a class together with its dependencies, which would then not be listed.
 node="-Xshare:off -XX:DumpLoadedClassList=$run/%p.node"
 command="-Xshare:off -XX:DumpLoadedClassList=$run/%p.command"
 weir() {
     WEIR_JVM_OPTS=$command "$module/target/weir" "$@"
+}
+
+# start_node CONFIG   starts a node outside 'weir dev' and waits until it is ready
+start_node() {
+    : >"$run/node.log"
+    WEIR_JVM_OPTS=$node "$module/target/weir" server --config "$1" --stop-with $$ >>"$run/node.log" 2>&1 &
+    started=$!
+    until grep -q '"ready"' "$run/node.log"; do
+        kill -0 "$started" || { cat "$run/node.log" >&2; exit 1; }
+        sleep 0.2
+    done
+}
+
+stop_node() {
+    kill "$started"
+    wait "$started" || :
 }
 
 WEIR_JVM_OPTS=$node "$module/target/weir" dev --nodes 3 --dir "$run/cluster" --base-port 19400 \
@@ -43,18 +64,34 @@ weir cluster metadata --output json | tail -c 100
 weir bench produce --topic trained --records 20000 --record-size 1024 --acks all
 weir bench consume --topic trained --records 20000
 weir bench latency --topic trained --records 500 --record-size 1024 --acks all
+weir topic create kafka --partitions 6
+"$JAVA_HOME/bin/java" -Dslf4j.internal.verbosity=ERROR \
+    -cp "$(ls "$run"/kafka-clients-*.jar "$module"/target/lib/slf4j-api-*.jar | paste -sd:)" \
+    "$module/src/build/java/KafkaTrainingClient.java" "$WEIR_BOOTSTRAP" kafka
+
+# Cover an observer that joins, receives replicas and is decommissioned.
+mkdir "$run/node-4"
+printf '%s\n' node.id=4 data.dir=data listen.address=127.0.0.1:19403 internal.listen.address=127.0.0.1:19604 \
+    cluster.bootstrap=127.0.0.1:19601 >"$run/node-4/weir.properties"
+cluster_id=$(weir cluster describe --output json | sed 's/.*"clusterId":"\([^"]*\)".*/\1/')
+weir format --config "$run/node-4/weir.properties" --cluster-id "$cluster_id"
+start_node "$run/node-4/weir.properties"
+weir cluster reassign trained --to 4,1,2
+weir cluster reassignments --wait
+seq 1 2000 | weir produce trained
+weir cluster decommission 4
+stop_node
+weir cluster health --wait
 weir topic delete trained
 
 # Cover a crash, a leader election and a restart with existing data.
 victim=$(echo "$ready" | sed 's/.*{"id":3,"pid":\([0-9]*\),.*/\1/')
 kill -9 "$victim"
 weir topic create second --partitions 3 --replication-factor 2
-WEIR_JVM_OPTS=$node "$module/target/weir" server --config "$run/cluster/node-3/weir.properties" >"$run/restart.log" 2>&1 &
-restarted=$!
-until grep -q ready "$run/restart.log"; do sleep 0.2; done
+start_node "$run/cluster/node-3/weir.properties"
 seq 1 2000 | weir produce second
-kill "$restarted"
-wait "$restarted" || :
+weir cluster health --wait
+stop_node
 kill "$dev"
 wait "$dev" || :
 mv "$run/pid$dev.node" "$run/dev.command"
