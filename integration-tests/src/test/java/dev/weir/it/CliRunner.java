@@ -111,8 +111,9 @@ final class CliRunner {
         var environment = builder.environment();
         environment.put("WEIR_CACHE_DIR", WeirBinary.FILE.resolveSibling("unpacked").toString());
         environment.put("WEIR_HEAP", "256m");
-        // These processes run for only seconds, too short for the C2 compiler to pay off.
-        environment.put("WEIR_JVM_OPTS", "-XX:TieredStopAtLevel=1");
+        // These processes run for only seconds, too short for the C2 compiler to pay off. The
+        // second option keeps the size of the code cache, which the first would reduce.
+        environment.put("WEIR_JVM_OPTS", "-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m");
         environment.remove("WEIR_BOOTSTRAP");
         return builder;
     }

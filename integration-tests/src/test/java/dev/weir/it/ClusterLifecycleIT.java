@@ -27,6 +27,11 @@ class ClusterLifecycleIT {
 
     private static final String TOPIC = "orders";
     private static final int PARTITIONS = 8;
+
+    /// Gives 160 records a second. A higher rate saturates two cores, which the nodes share with
+    /// the clients, and the pauses then show only the wait for a CPU.
+    private static final Duration SEND_INTERVAL = Duration.ofMillis(50);
+
     private static final long PAUSE_LIMIT_MS = 15_000;
 
     @TempDir private Path directory;
@@ -45,7 +50,9 @@ class ClusterLifecycleIT {
         try (var cluster = ProcessCluster.start(directory, 3, environment);
                 var client = cluster.connect()) {
             cluster.createTopic(client, TOPIC, PARTITIONS);
-            try (var load = VerifiableWorkload.startWithBothProtocols(cluster, TOPIC, PARTITIONS)) {
+            try (var load =
+                    VerifiableWorkload.startWithBothProtocols(
+                            cluster, TOPIC, PARTITIONS, SEND_INTERVAL)) {
                 load.awaitMore(1_000);
                 load.takeLongestPartitionGapMs();
                 load.takeLongestLatencyMs();

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HexFormat;
@@ -29,6 +30,7 @@ class ReassignmentIT {
 
     private static final String TOPIC = "orders";
     private static final int HANDOVERS = 20;
+    private static final Duration SEND_INTERVAL = Duration.ofMillis(20);
     private static final int KILLS = Integer.getInteger("reassignment.kills", 3);
 
     /// The part that a node has in a reassignment.
@@ -47,7 +49,8 @@ class ReassignmentIT {
                 var client = cluster.connect()) {
             cluster.addBroker(4);
             cluster.createTopic(client, TOPIC, 1);
-            try (var load = VerifiableWorkload.startWithBothProtocols(cluster, TOPIC, 1)) {
+            try (var load =
+                    VerifiableWorkload.startWithBothProtocols(cluster, TOPIC, 1, SEND_INTERVAL)) {
                 handOverRepeatedly(cluster, client, load);
                 for (var kill = 0; kill < KILLS; kill++) {
                     killDuringReassignment(

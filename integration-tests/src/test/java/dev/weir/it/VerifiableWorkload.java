@@ -124,9 +124,11 @@ final class VerifiableWorkload implements AutoCloseable {
 
     /// Starts eight producers, a reader and two consumer groups, half of them with each protocol
     /// and all with default settings. Returns once records are being acknowledged.
+    ///
+    /// @param interval the time between two records of one producer
     static VerifiableWorkload startWithBothProtocols(
-            ProcessCluster cluster, String topic, int partitions) {
-        var pace = new Pace(1, Duration.ofMillis(20), AwaitCondition.DEFAULT_TIMEOUT);
+            ProcessCluster cluster, String topic, int partitions, Duration interval) {
+        var pace = new Pace(1, interval, AwaitCondition.DEFAULT_TIMEOUT);
         var load = new VerifiableWorkload(topic, partitions, cluster.connection(), pace);
         var kafka = KafkaWorkloadClient.of(cluster.bootstrap());
         var weir = WeirWorkloadClient.connect(cluster.connection(), Compression.NONE);
@@ -160,7 +162,9 @@ final class VerifiableWorkload implements AutoCloseable {
 
     /// Starts a producer. The workload closes the client, here and in the other `add` methods.
     void addProducer(WorkloadClient client) {
-        producers.add(startThread("producer", client, () -> produce(client)));
+        // Producers that write to the same partition at the same time would leave long gaps.
+        int firstPartition = producers.size() % partitions;
+        producers.add(startThread("producer", client, () -> produce(client, firstPartition)));
     }
 
     /// Starts a consumer without a group.
@@ -188,11 +192,13 @@ final class VerifiableWorkload implements AutoCloseable {
         return e.getCause() == null ? e.toString() : e + ", caused by " + e.getCause();
     }
 
-    private void produce(WorkloadClient client) {
+    private void produce(WorkloadClient client, int firstPartition) {
         var id = recorder.newClientId();
         var numbers = new long[partitions];
         try (var writer = client.writer(pace.timeout.multipliedBy(2))) {
-            for (var partition = 0; isSending; partition = (partition + 1) % partitions) {
+            for (var partition = firstPartition;
+                    isSending;
+                    partition = (partition + 1) % partitions) {
                 for (var i = 0; i < pace.burst; i++) {
                     writer.send(recorder.send(partition, new RecordId(id, numbers[partition]++)));
                 }
