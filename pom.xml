@@ -42,6 +42,8 @@
     <!-- 3.2.2 has log appenders that never restart; gRPC transport only (see docs/adr/0005). -->
     <ratis.version>3.3.0</ratis.version>
     <micrometer.version>1.17.2</micrometer.version>
+    <!-- The version that Micrometer uses. -->
+    <prometheus.version>1.7.0</prometheus.version>
     <junit.version>5.14.4</junit.version>
     <!-- 2.51 and later need an artifact that Maven Central does not have. -->
     <errorprone.version>2.50.0</errorprone.version>
@@ -107,6 +109,23 @@
         <version>${junit.version}</version>
         <type>pom</type>
         <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.micrometer</groupId>
+        <artifactId>micrometer-registry-prometheus</artifactId>
+        <version>${micrometer.version}</version>
+        <exclusions>
+          <!-- The protobuf format, 2 MB. Weir serves only the text format. -->
+          <exclusion>
+            <groupId>io.prometheus</groupId>
+            <artifactId>prometheus-metrics-exposition-formats</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>io.prometheus</groupId>
+        <artifactId>prometheus-metrics-exposition-textformats</artifactId>
+        <version>${prometheus.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.weir</groupId>
