@@ -58,9 +58,8 @@ final class RatisProperties {
         RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, ms(2_000));
         RaftServerConfigKeys.Rpc.setSlownessTimeout(properties, ms(10_000));
         RaftServerConfigKeys.Notification.setNoLeaderTimeout(properties, ms(10_000));
-        // By default, a peer that has been unreachable for 20 s is retried only every 5 s. After
-        // the
-        // last listed attempt, Ratis retries without a delay.
+        // By default, a peer that has been unreachable for 20 s is retried only every 5 s.
+        // After the last listed attempt, Ratis retries without a delay.
         RaftServerConfigKeys.Log.Appender.setRetryPolicy(
                 properties, "1ms,10, 200ms," + Integer.MAX_VALUE);
     }

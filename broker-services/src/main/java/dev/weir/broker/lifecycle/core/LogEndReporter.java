@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/// Decides when this broker reports its log end offsets to the controller after an unclean restart.
-/// The controller needs them to elect the replica with the longest log if no in-sync replica is
-/// left.
+/// Decides when this broker reports its log end offsets to the controller after an unclean restart
+/// or a quorum recovery. The controller needs them to elect the replica with the longest log if no
+/// in-sync replica is left.
 ///
 /// The restart removes the broker from each partition's ISR or ELR. The controller may then have to
 /// elect the replica with the longest log, so it requests the log ends by listing the broker in the

@@ -3,8 +3,8 @@ package dev.weir.metadata.controller.core;
 
 import dev.weir.metadata.controller.core.ControllerCommand.ReportLogEnds;
 
-/// Handles [ReportLogEnds], in which a broker reports its log end offsets after an unclean restart.
-/// Accepted reports are stored in [ReportedLogEnds] for leader elections.
+/// Handles [ReportLogEnds], in which a broker reports its log end offsets after an unclean restart
+/// or a quorum recovery. Accepted reports are stored in [ReportedLogEnds] for leader elections.
 final class LogEndReportDecider {
 
     private LogEndReportDecider() {}

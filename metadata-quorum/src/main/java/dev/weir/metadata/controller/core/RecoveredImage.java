@@ -86,10 +86,10 @@ public final class RecoveredImage {
     /// A target with nodes that were not added yet is cancelled, because their new replicas would
     /// replace the orphans that may hold the records.
     private static PartitionState withReassignmentInDoubt(PartitionState state) {
-        if (state.addedReplicas().isEmpty()) {
+        var isStarted = state.replicas().containsAll(state.targetReplicas());
+        if (!isStarted && state.addedReplicas().isEmpty()) {
             return state.toBuilder().targetReplicas(List.of()).build();
         }
-        var isStarted = state.replicas().containsAll(state.targetReplicas());
         return state.toBuilder()
                 .targetReplicas(isStarted ? state.targetReplicas() : state.originalReplicas())
                 .isr(List.of())

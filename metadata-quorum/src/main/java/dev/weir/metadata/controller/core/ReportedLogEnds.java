@@ -10,8 +10,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// Stores the log end offsets that replicas report after an unclean restart, so that the controller
-/// can elect the longest log when the ISR and ELR are empty.
+/// Stores the log end offsets that replicas report after an unclean restart or a quorum recovery,
+/// so that the controller can elect the longest log when the ISR and ELR are empty.
 ///
 /// The reports are kept in memory only, and brokers resend them to a new controller. Only
 /// partitions with `recovering` replicas are retained, which bounds the size. Owned by the

@@ -156,6 +156,18 @@ class RecoveredImageTest {
         assertThat(state.isr()).containsExactly(1, 2, 3);
     }
 
+    @Test
+    void loweredReplicationFactorElectsTheLongestLog() {
+        var shrinking =
+                ControllerFixtures.partition(4, List.of(1, 2, 3), List.of()).toBuilder()
+                        .targetReplicas(List.of(4))
+                        .build();
+
+        var context = onlyNode4HasRecords(allLive(recover(shrinking)));
+
+        assertThat(reconcile(context).orElseThrow().leader()).hasValue(4);
+    }
+
     /// Returns a partition with the original replicas 1 to 3, to which node 4 was added.
     private static PartitionState copying(List<Integer> target, Integer... isr) {
         return ControllerFixtures.partition(4, List.of(isr), List.of()).toBuilder()
