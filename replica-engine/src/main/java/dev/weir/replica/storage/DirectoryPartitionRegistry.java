@@ -198,6 +198,12 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         var unverified = !hasAppliedImage && directory.isUnverified();
         if (!hasAppliedImage) {
             filesAtStart = strays.onDisk();
+            for (var change : changes) {
+                if (change instanceof ReplicaAssignmentChange.Assigned found
+                        && filesAtStart.contains(found.id())) {
+                    initialCopies.recover(found);
+                }
+            }
         }
         hasAppliedImage = true;
         var opened =
@@ -291,9 +297,6 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     private Optional<Supplier<Activation>> assign(
             ReplicaAssignmentChange.Assigned next, boolean unverified) {
         var id = next.id();
-        if (!assigned.containsKey(id) && filesAtStart.contains(id) && !isBeingRemoved(id)) {
-            initialCopies.recover(next);
-        }
         if (initialCopies.onChanged(id, next.assignment())) {
             LOG.atInfo()
                     .addKeyValue("partition", id)

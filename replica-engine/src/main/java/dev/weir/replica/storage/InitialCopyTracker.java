@@ -50,7 +50,7 @@ final class InitialCopyTracker {
     }
 
     /// Resumes tracking a copy that an earlier process left unfinished, if there is one. Call it
-    /// before the first [#onChanged] of a partition that had files at startup.
+    /// only for the first image: files that are assigned later belong to an earlier replica.
     void recover(ReplicaAssignmentChange.Assigned found) {
         if (!found.logConfig().compaction().isEnabled()) {
             return;
