@@ -59,7 +59,7 @@ class FullDiskReassignmentTest {
                     out ->
                             out.contains(
                                     "free disk space on nodes 1 and 2, or a target that keeps the"
-                                        + " complete copy on node 3"));
+                                            + " complete copy on node 3"));
             run("cluster reassign orders --partition 0 --to 4,3,2 --wait").succeeded();
 
             assertThat(partition(client).replicas()).containsExactly(4, 3, 2);

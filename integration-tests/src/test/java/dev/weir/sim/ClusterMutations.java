@@ -86,7 +86,7 @@ final class ClusterMutations {
                                     "? new FetchDecision.Read(highWatermark)\n"
                                             + "                : new FetchDecision.Wait();",
                                     "? new FetchDecision.Read(logEndOffset) : new"
-                                        + " FetchDecision.Wait();")
+                                            + " FetchDecision.Wait();")
                             .withLikelySeed(4),
                     inReplica(
                             "a leader serves a client that has seen a newer epoch",
@@ -181,13 +181,13 @@ final class ClusterMutations {
                                     "I Q",
                                     "log-engine/src/main/java/dev/weir/log/recovery/LogRecovery.java",
                                     "if (!mayDiscard(rule, scan)) {\n"
-                                        + "            throw new"
-                                        + " LogException.CorruptLogException(\n"
-                                        + "                    files.log(base),",
+                                            + "            throw new"
+                                            + " LogException.CorruptLogException(\n"
+                                            + "                    files.log(base),",
                                     "if (request.mode() == null) {\n"
-                                        + "            throw new"
-                                        + " LogException.CorruptLogException(\n"
-                                        + "                    files.log(base),")
+                                            + "            throw new"
+                                            + " LogException.CorruptLogException(\n"
+                                            + "                    files.log(base),")
                             .withLikelySeed(68),
                     new Mutation(
                                     "a quarantined log is not replicated again",

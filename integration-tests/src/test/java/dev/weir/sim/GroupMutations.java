@@ -21,7 +21,7 @@ final class GroupMutations {
                                     + "        boolean isSame = member.epoch() > 0"),
                     inGroup(
                                     "a commit from an earlier assignment of the partition is"
-                                        + " accepted",
+                                            + " accepted",
                                     "K",
                                     "ConsumerGroup",
                                     "entry != null && entry.assignedEpoch() <= memberEpoch",
@@ -70,8 +70,8 @@ final class GroupMutations {
                                     "L",
                                     "AssignmentReconciler",
                                     "var updated = member.client().usesHeartbeats() ?"
-                                        + " Optional.<MemberState>empty() :"
-                                        + " nextAssignment(member);",
+                                            + " Optional.<MemberState>empty() :"
+                                            + " nextAssignment(member);",
                                     // Uses up the request for a report, which would hide the stall.
                                     "var updated = nextAssignment(member);"
                                         + " session.reports().shouldRequestReport(updated.orElse(member));")

@@ -23,7 +23,7 @@ final class ReassignmentMutations {
             List.of(
                     inController(
                                     "the controller derives the minimum ISR from the number of"
-                                        + " replicas",
+                                            + " replicas",
                                     "K1",
                                     "DecisionContext",
                                     "topicId, partition.replicationFactor()",
@@ -44,7 +44,7 @@ final class ReassignmentMutations {
                             "replicas.addFirst(nodeId); directories.addFirst(directoryId);"),
                     inController(
                                     "the balancer moves the leader of a partition that is being"
-                                        + " reassigned",
+                                            + " reassigned",
                                     "K2",
                                     "PreferredLeaderBalancer",
                                     "&& !state.isReassigning()",
