@@ -70,6 +70,7 @@ final class BrokerHeartbeatSender implements BrokerSession {
     private long voterAttempts;
     private boolean isCheckScheduled;
     private volatile boolean isClosed;
+    private volatile OptionalInt discoveredLeader = OptionalInt.empty();
     private volatile BrokerHeartbeat lastHeartbeat = BrokerHeartbeat.getDefaultInstance();
 
     BrokerHeartbeatSender(
@@ -102,6 +103,12 @@ final class BrokerHeartbeatSender implements BrokerSession {
     void start() {
         var _ = localSession();
         checkConnection();
+    }
+
+    /// Returns the node that accepted the current stream while this node knew no quorum leader.
+    /// Empty once the stream has ended or this node knows a leader. Thread-safe.
+    OptionalInt discoveredLeader() {
+        return discoveredLeader;
     }
 
     /// Schedules a check that the stream goes to the current leader. Thread-safe.
@@ -159,6 +166,9 @@ final class BrokerHeartbeatSender implements BrokerSession {
             return;
         }
         var knownLeader = locator.leader().get();
+        if (knownLeader.isPresent()) {
+            discoveredLeader = OptionalInt.empty();
+        }
         if (stream != null
                 && (knownLeader.isPresent()
                         ? stream.target == knownLeader.getAsInt()
@@ -196,6 +206,7 @@ final class BrokerHeartbeatSender implements BrokerSession {
         if (stream != null) {
             stream.end();
             stream = null;
+            discoveredLeader = OptionalInt.empty();
         }
     }
 
@@ -204,6 +215,7 @@ final class BrokerHeartbeatSender implements BrokerSession {
             return;
         }
         stream = null;
+        discoveredLeader = OptionalInt.empty();
         failures++;
         hint = newHint;
         if (failures == 1) {
@@ -322,6 +334,9 @@ final class BrokerHeartbeatSender implements BrokerSession {
             if (stream == this) {
                 failures = 0;
                 isOpen = true;
+                if (locator.leader().get().isEmpty()) {
+                    discoveredLeader = OptionalInt.of(target);
+                }
                 LOG.info("Connected the heartbeat stream to controller {}", target);
                 sendHeartbeat();
             }

@@ -9,6 +9,7 @@ import dev.weir.metadata.controller.core.CommandRejection;
 import dev.weir.metadata.controller.core.ControllerCommand;
 
 import java.time.Duration;
+import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -51,9 +52,20 @@ public final class RemoteControllerGateway implements ControllerGateway, AutoClo
                                             + " retry later"),
                             0));
         }
-        var request = new RetryingControllerCall(locator, timer, command, timeout);
+        var request = new RetryingControllerCall(locator, this::leader, timer, command, timeout);
         var result = request.start();
         return result.whenComplete((_, _) -> inFlight.decrementAndGet());
+    }
+
+    /// Returns the quorum leader that this node knows, or else the one that a session discovered. A
+    /// voter with a hung disk learns of no new leader, but must still report its faulty replicas.
+    private OptionalInt leader() {
+        var known = locator.leader().get();
+        return known.isPresent()
+                ? known
+                : sessions.stream()
+                        .flatMapToInt(session -> session.discoveredLeader().stream())
+                        .findFirst();
     }
 
     @Override

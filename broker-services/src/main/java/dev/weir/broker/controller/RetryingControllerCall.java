@@ -29,6 +29,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 
 /// Sends one command to the active controller, following redirects and retrying until it gets a
 /// response or the timeout expires.
@@ -54,6 +55,7 @@ final class RetryingControllerCall {
     private static final long LEADER_CHECK_MS = 500;
 
     private final ControllerLocator locator;
+    private final Supplier<OptionalInt> currentLeader;
     private final ScheduledExecutorService timer;
     private final ControllerCommand command;
     private final long deadlineNs;
@@ -63,17 +65,19 @@ final class RetryingControllerCall {
 
     RetryingControllerCall(
             ControllerLocator locator,
+            Supplier<OptionalInt> currentLeader,
             ScheduledExecutorService timer,
             ControllerCommand command,
             Duration timeout) {
         this.locator = locator;
+        this.currentLeader = currentLeader;
         this.timer = timer;
         this.command = command;
         this.deadlineNs = System.nanoTime() + timeout.toNanos();
     }
 
     CompletableFuture<CommandOutcome> start() {
-        attempt(locator.leader().get());
+        attempt(currentLeader.get());
         return result;
     }
 
@@ -141,7 +145,7 @@ final class RetryingControllerCall {
                     }
                 });
         if (command.isIdempotent()) {
-            cancelIfLeaderChanges(call, target, locator.leader().get(), done);
+            cancelIfLeaderChanges(call, target, currentLeader.get(), done);
         }
     }
 
@@ -159,7 +163,7 @@ final class RetryingControllerCall {
                     if (done.get()) {
                         return;
                     }
-                    var leader = locator.leader().get();
+                    var leader = currentLeader.get();
                     if (leader.isPresent()
                             && !leader.equals(target)
                             && !leader.equals(knownLeader)) {
@@ -250,7 +254,7 @@ final class RetryingControllerCall {
         try {
             var _ =
                     timer.schedule(
-                            () -> attempt(locator.leader().get()), waitMs, TimeUnit.MILLISECONDS);
+                            () -> attempt(currentLeader.get()), waitMs, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             result.complete(lastOutcome);
         }

@@ -143,6 +143,19 @@ class RemoteControllerGatewayTest {
         }
     }
 
+    /// A voter whose disk hangs cannot persist the new term, so it never learns of the leader.
+    @Test
+    void sendsCommandToLeaderThatOnlyTheSessionDiscovered() {
+        setLeader(3);
+        knownLeaders.remove(1);
+
+        try (var _ = gateway.openSession(1, INCARNATION)) {
+            assertThat(submit(IDEMPOTENT_COMMAND, TIMEOUT))
+                    .isInstanceOf(CommandOutcome.Committed.class);
+        }
+        assertThat(controller(3).commands).containsExactly(IDEMPOTENT_COMMAND);
+    }
+
     @Test
     void returnsNotControllerWhenNoLeaderBeforeTimeout() {
         assertThat(submit(NON_IDEMPOTENT_COMMAND, Duration.ofMillis(200)))
