@@ -93,6 +93,7 @@ public final class BrokerNode implements AutoCloseable {
 
     private final BrokerConfig config;
     private final HaltCallback halt;
+    private final Authorizer authorizer;
     private final NodeReadiness state = new NodeReadiness();
     private final NodeMetrics metrics = new NodeMetrics();
     private final AppliedOffsetTracker assignedOffset = new AppliedOffsetTracker();
@@ -108,7 +109,8 @@ public final class BrokerNode implements AutoCloseable {
     private @Nullable PartitionRegistry partitions;
     private volatile boolean hasStartFailed;
 
-    private BrokerNode(BrokerConfig config, HaltCallback halt) {
+    private BrokerNode(BrokerConfig config, HaltCallback halt, Authorizer authorizer) {
+        this.authorizer = authorizer;
         this.config = config;
         this.halt = halt;
         this.budgets = ServiceWiring.Budgets.of(MemoryLimits.of(config));
@@ -135,24 +137,29 @@ public final class BrokerNode implements AutoCloseable {
     ///
     /// @throws BrokerStartException if the node cannot start
     public static BrokerNode launch(BrokerConfig config) {
-        return launch(config, BrokerNode::haltProcess, DataDirectory::open);
+        return launch(config, BrokerNode::haltProcess, Authorizer.ALLOW_ALL);
+    }
+
+    /// Like [#launch(BrokerConfig)], for a node whose requests `authorizer` checks.
+    public static BrokerNode launch(BrokerConfig config, HaltCallback halt, Authorizer authorizer) {
+        return launch(config, halt, authorizer, DataDirectory::open);
     }
 
     /// Starts a node with a custom directory opener, so that tests can substitute the disk.
     static BrokerNode start(BrokerConfig config, HaltCallback halt, DirectoryOpener opener) {
-        var node = launch(config, halt, opener);
+        var node = launch(config, halt, Authorizer.ALLOW_ALL, opener);
         node.awaitReady();
         return node;
     }
 
     private static BrokerNode launch(
-            BrokerConfig config, HaltCallback halt, DirectoryOpener opener) {
+            BrokerConfig config, HaltCallback halt, Authorizer authorizer, DirectoryOpener opener) {
         BrokerNode node = null;
         try {
             StartupErrors.requireWritable(config.dataDir());
             DuplicateNodeMarker.requireAbsent(config.dataDir());
             LoopbackCheck.run(config);
-            node = new BrokerNode(ComponentConfigs.withClusterId(config), halt);
+            node = new BrokerNode(ComponentConfigs.withClusterId(config), halt, authorizer);
             node.open(opener);
             return node;
         } catch (RuntimeException e) {
@@ -240,7 +247,9 @@ public final class BrokerNode implements AutoCloseable {
         startThrottles(throttles, source);
         var loop = loops.workers().next();
         var replication = startReplication(data, links, metadata.channels(), loop);
-        links.setReader(new RepairFetcher(peerChannels(metadata.channels(), replication))::read);
+        links.setReader(
+                new RepairFetcher(peerChannels(metadata.channels(), replication), config.nodeId())
+                        ::read);
         NodeGauges.register(
                 metrics,
                 new NodeGauges.Sources(state, data, source, assignedOffset, stallMonitor, gc));
@@ -420,7 +429,7 @@ public final class BrokerNode implements AutoCloseable {
                         gc::isOverloaded,
                         producerIds,
                         groups,
-                        Authorizer.ALLOW_ALL,
+                        authorizer,
                         metrics));
     }
 

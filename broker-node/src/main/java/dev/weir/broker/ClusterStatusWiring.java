@@ -6,8 +6,8 @@ import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.grpc.status.RemoteNodeReporter;
 import dev.weir.broker.health.HealthService;
 import dev.weir.broker.routing.ForwardingResources;
-import dev.weir.broker.routing.LogBoundsFetcher;
 import dev.weir.broker.routing.NodeInfoClient;
+import dev.weir.broker.routing.OffsetLookupService;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.status.ClusterStatusCollector;
 import dev.weir.broker.status.ClusterStatusService;
@@ -35,6 +35,7 @@ record ClusterStatusWiring(
             ServiceWiring.Dependencies dependencies,
             AccessControl access,
             ForwardingResources forwarding,
+            OffsetLookupService offsets,
             NodeInfoClient nodeClient) {
         var metadata = dependencies.metadata();
         var disks = new DiskSpaceReader(directories(dependencies.config()));
@@ -44,7 +45,7 @@ record ClusterStatusWiring(
                         localReporter(dependencies, disks, reporters, forwarding.timers()),
                         reporters,
                         metadata,
-                        new LogBoundsFetcher(forwarding, dependencies.partitions()),
+                        offsets,
                         forwarding.timers());
         var incidents = new OutageStartTracker();
         var health =

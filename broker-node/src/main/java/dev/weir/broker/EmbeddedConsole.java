@@ -10,6 +10,7 @@ import dev.weir.broker.grpc.InProcessGrpcServer;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.client.WeirClient;
 
 import io.grpc.ManagedChannel;
@@ -54,9 +55,15 @@ record EmbeddedConsole(
         }
         var configured = config.consoleAddress();
         var address = configured == null ? DEFAULT_ADDRESS : configured;
-        var inProcessServer = new InProcessGrpcServer(services);
+        var inProcessServer = new InProcessGrpcServer(services, RequestContext.Source.CLIENT);
         var channel = inProcessServer.connect();
-        var client = inProcessServer.client(Principal.ANONYMOUS);
+        var client =
+                inProcessServer.client(
+                        RequestContext.ofConnection(
+                                Principal.ANONYMOUS,
+                                "console",
+                                null,
+                                RequestContext.Source.CLIENT));
         try {
             var registry = config.find(BrokerConfigKey.SCHEMA_REGISTRY_URL);
             var dependencies =

@@ -11,6 +11,7 @@ import dev.weir.broker.reassignment.LocalUsageSource;
 import dev.weir.broker.reassignment.NodeUsageSource;
 import dev.weir.broker.reassignment.ReassignmentService;
 import dev.weir.broker.security.AccessControl;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.status.OutageStartTracker;
 import dev.weir.mailbox.StreamTimer;
 
@@ -40,7 +41,10 @@ record ReassignmentWiring(
                         node ->
                                 node == self
                                         ? local
-                                        : new RemoteUsageSource(dependencies.peers(), node),
+                                        : new RemoteUsageSource(
+                                                dependencies.peers(),
+                                                RequestContext.ofNode(self),
+                                                node),
                         outages,
                         planners);
         var submitter =

@@ -46,31 +46,37 @@ import dev.weir.broker.limits.ListenerMemoryBudgets;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.limits.OpenStreamRegistry;
+import dev.weir.broker.limits.RequestResources;
 import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metadata.ProducerIdAllocator;
-import dev.weir.broker.metrics.ForwardedRequestMeters;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.NodeChannels;
 import dev.weir.broker.net.PeerChannels;
+import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.problem.NodeProblemRegistry;
 import dev.weir.broker.produce.NodeForwardingEnvironment;
 import dev.weir.broker.produce.ProduceService;
+import dev.weir.broker.reassignment.ReassignmentService;
 import dev.weir.broker.routing.ForwardingResources;
-import dev.weir.broker.routing.LeaderOffsetFetcher;
+import dev.weir.broker.routing.LeaderRouter;
 import dev.weir.broker.routing.NodeInfoClient;
+import dev.weir.broker.routing.OffsetLookupService;
 import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.mailbox.StreamTimer;
+import dev.weir.metadata.watch.ImageListener;
 import dev.weir.metadata.watch.ImageSubscription;
 import dev.weir.replica.storage.PartitionRegistry;
 
 import io.grpc.ServerServiceDefinition;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -102,12 +108,25 @@ public final class ServiceWiring implements AutoCloseable {
     private final ThreadPoolExecutor admin;
     private final ThreadPoolExecutor watchers;
     private final Budgets budgets;
-    private final ImageSubscription partitionCountSubscription;
-    private final ImageSubscription incidentSubscription;
-    private final ImageSubscription joinSubscription;
-    private final InProcessGrpcServer inProcessServer;
-    private final List<ServerServiceDefinition> services;
-    private final List<ServerServiceDefinition> forwardedServices;
+    private final List<ImageSubscription> subscriptions = new ArrayList<>();
+    private final List<ServerServiceDefinition> services = new ArrayList<>();
+    private final List<ServerServiceDefinition> internalServices = new ArrayList<>();
+    private final InProcessGrpcServer inProcessServer =
+            new InProcessGrpcServer(List.of(), RequestContext.Source.THIS_NODE);
+    private final Dependencies dependencies;
+    private final ApiLimits limits;
+    private final int nodeId;
+    private final AccessControl access;
+    private final EffectiveConfigs configs;
+    private final RequestResources resources;
+    private final RequestPartitionResolver resolver;
+    private final PeerClient peers;
+    private final LeaderRouter router;
+    private final OffsetLookupService offsets;
+    private final ForwardingResources forwarding;
+    private final PartitionCountNotifier partitionCounts;
+    private final NodeInfoClient nodeClient;
+    private final AdminServices adminServices;
     private final KafkaAdapterFactory kafkaFactory;
     private final NodeMetrics metrics;
 
@@ -179,14 +198,84 @@ public final class ServiceWiring implements AutoCloseable {
                         ApiLimits.MAX_WORKER_QUEUE_SIZE);
         admin = pool("admin", ADMIN_THREADS, MAX_ADMIN_QUEUE_SIZE);
         watchers = pool("watch", 1, MAX_WATCH_QUEUE_SIZE);
-        var access = new AccessControl(dependencies.authorizer());
-        var router =
+        this.dependencies = dependencies;
+        this.limits = limits;
+        nodeId = dependencies.identity().nodeId();
+        access = new AccessControl(dependencies.authorizer());
+        configs = new EffectiveConfigs(dependencies.config());
+        resources =
+                new RequestResources(
+                        limits,
+                        NodeChannels.MAX_MESSAGE_BYTES,
+                        budgets.clients(),
+                        budgets.nodes(),
+                        metrics);
+        resolver =
                 new RequestPartitionResolver(
-                        dependencies.identity().nodeId(),
+                        nodeId, dependencies.metadata()::image, dependencies.partitions(), access);
+        peers = new PeerClient(dependencies.peers());
+        router = new LeaderRouter(nodeId, resolver::leader, LeaderRouter.Scheduler.of(timers));
+        offsets = new OffsetLookupService(resolver, router, peers);
+        forwarding =
+                new ForwardingResources(
+                        nodeId,
+                        resolver::leader,
+                        dependencies.peers(),
+                        timers,
+                        budgets.clients().fetch());
+
+        partitionCounts = new PartitionCountNotifier(dependencies.metadata()::image, watchers);
+        subscribe(partitionCounts);
+
+        nodeClient =
+                new NodeInfoClient(
+                        forwarding,
                         dependencies.metadata()::image,
-                        dependencies.partitions(),
-                        access);
-        var configs = new EffectiveConfigs(dependencies.config());
+                        dependencies.identity().clock());
+        nodeClient.start();
+
+        adminServices =
+                AdminServices.of(
+                        dependencies.metadata(),
+                        dependencies.assignedOffset(),
+                        access,
+                        limits,
+                        configs,
+                        offsets);
+
+        var produce = wireProduce();
+
+        var fetch = wireFetch();
+
+        wireMetadata();
+
+        var groups = wireGroups(fetch);
+
+        wireAdmin();
+
+        var clusterStatus = wireStatus(groups);
+
+        var reassignments = wireReassignments(clusterStatus);
+
+        kafkaFactory =
+                new KafkaAdapterFactory(
+                        dependencies,
+                        resolver,
+                        access,
+                        produce,
+                        adminServices,
+                        reassignments,
+                        new QuorumProgressService(
+                                dependencies.metadata(),
+                                access,
+                                new QuorumStatusClient(nodeClient)),
+                        groups,
+                        timers);
+    }
+
+    private ProduceService wireProduce() {
+        var service =
+                new ProduceService(resolver, new NodeForwardingEnvironment(forwarding), resources);
         // The partition enforces a lower topic limit itself, after compression.
         var encoder =
                 new ProtoRecordBatchEncoder(
@@ -194,145 +283,65 @@ public final class ServiceWiring implements AutoCloseable {
                                 Math.max(
                                         limits.maxBatchBytes(),
                                         configs.maxMessageBytes(
-                                                dependencies.metadata().image(), topic)),
+                                                dependencies.metadata().image(), topic.topicId())),
                         System::currentTimeMillis);
-        var forwardedMeters = new ForwardedRequestMeters(dependencies.metrics());
-        var forwarding =
-                new ForwardingResources(
-                        dependencies.identity().nodeId(),
-                        router::leader,
-                        dependencies.peers(),
-                        timers,
-                        budgets.clients().fetch());
-        var leaders = new NodeForwardingEnvironment(forwarding);
-        var produceService = new ProduceService(router, leaders, dependencies.metrics());
-        var forwardedProduceService = new ProduceService(router, leaders, forwardedMeters);
-        var partitionCounts = new PartitionCountNotifier(dependencies.metadata()::image, watchers);
-        partitionCountSubscription = dependencies.metadata().subscribe(partitionCounts);
         var produce =
                 new GrpcProduceDependencies(
-                        new ProduceRequestDispatcher(
-                                produceService, encoder, dependencies.metrics()),
+                        new ProduceRequestDispatcher(service, encoder),
                         partitionCounts,
-                        limits,
-                        budgets.clients().produce(),
+                        resources,
                         workers,
                         timers,
-                        dependencies.metrics(),
                         streams);
+        serveOnBothListeners(
+                StreamMarshallerBindings.bind(
+                        new ProduceGrpcHandler(produce, access, dependencies.producerIds())));
+        return service;
+    }
+
+    private GrpcReadDependencies wireFetch() {
         var fetch =
                 new GrpcReadDependencies(
-                        router,
+                        resolver,
                         partitionCounts,
                         forwarding,
-                        limits,
-                        budgets.clients().fetch(),
+                        resources,
                         MemoryLimits.of(dependencies.config()).forSubscriptions(),
                         workers,
                         timers,
-                        dependencies.metrics(),
                         streams);
+        serveOnBothListeners(StreamMarshallerBindings.bind(new FetchGrpcHandler(fetch, offsets)));
+        return fetch;
+    }
+
+    private void wireMetadata() {
         var topics = new TopicDescriber(dependencies.partitions(), access, configs);
-        var metadata =
-                new AdminGrpcDependencies(
-                        dependencies.metadata(),
-                        dependencies.partitions(),
-                        dependencies.assignedOffset(),
-                        access,
-                        configs,
-                        limits,
-                        admin,
-                        watchers,
-                        streams,
-                        dependencies.metrics());
-        var adminServices =
-                AdminServices.of(
-                        dependencies.metadata(),
-                        dependencies.assignedOffset(),
-                        access,
-                        limits,
-                        configs,
-                        new LeaderOffsetFetcher(forwarding, dependencies.partitions()));
-        var deletions =
-                new RetentionChangeGuard(
-                        dependencies.metadata(),
-                        access,
-                        configs,
-                        adminServices,
-                        (nodeId, timeoutMs) ->
-                                nodeId == dependencies.identity().nodeId()
-                                        ? dependencies.storage()
-                                        : new RemoteNodeStorageAdmin(
-                                                dependencies.peers(), nodeId, timeoutMs));
-        var groupRoutes =
+        serveOnBothListeners(
+                new MetadataGrpcHandler(
+                                adminDependencies(), dependencies.identity(), topics, nodeClient)
+                        .bindService());
+    }
+
+    private AdminGrpcDependencies adminDependencies() {
+        return new AdminGrpcDependencies(
+                dependencies.metadata(),
+                dependencies.partitions(),
+                dependencies.assignedOffset(),
+                access,
+                configs,
+                limits,
+                admin,
+                watchers,
+                streams,
+                resources);
+    }
+
+    private GroupRouter wireGroups(GrpcReadDependencies fetch) {
+        var groups =
                 new GroupRouter(dependencies.groups(), dependencies.metadata(), forwarding, access);
         var groupAdmin =
                 new GroupAdminService(
-                        groupRoutes, router, new GrpcRemoteGroupClient(dependencies.peers()));
-        var explain =
-                new ExplainDependencies(
-                        dependencies.identity().nodeId(),
-                        metadata,
-                        router,
-                        forwarding,
-                        groupRoutes,
-                        dependencies.oldestFlushMs(),
-                        dependencies.identity()::clockWarning);
-        var forwardedProduce =
-                new GrpcProduceDependencies(
-                        new ProduceRequestDispatcher(
-                                forwardedProduceService, encoder, forwardedMeters),
-                        partitionCounts,
-                        limits.forForwarding(NodeChannels.MAX_MESSAGE_BYTES),
-                        budgets.nodes().produce(),
-                        workers,
-                        timers,
-                        forwardedMeters,
-                        streams);
-        var internalFetch = fetch.with(budgets.nodes().fetch(), forwardedMeters);
-        var internalGroupService =
-                new GroupGrpcHandler(
-                                groupRoutes,
-                                groupAdmin,
-                                internalFetch,
-                                new UnaryCallExecutor("group", admin, forwardedMeters),
-                                null)
-                        .bindService();
-        var groupCalls = new UnaryCallExecutor("group", admin, dependencies.metrics());
-        var nodeClient =
-                new NodeInfoClient(
-                        forwarding,
-                        dependencies.metadata()::image,
-                        dependencies.identity().clock());
-        nodeClient.start();
-        var clusterStatus = ClusterStatusWiring.start(dependencies, access, forwarding, nodeClient);
-        incidentSubscription = dependencies.metadata().subscribe(clusterStatus.incidents());
-        var reassignment =
-                ReassignmentWiring.of(
-                        dependencies,
-                        access,
-                        adminServices.voters(),
-                        clusterStatus.incidents(),
-                        admin,
-                        timers);
-        joinSubscription = dependencies.metadata().subscribe(reassignment.joinBalancer());
-        var statusCalls = new UnaryCallExecutor("status", admin, dependencies.metrics());
-        var forwardedStatusCalls = new UnaryCallExecutor("status", admin, forwardedMeters);
-        var internalMetadataService =
-                new MetadataGrpcHandler(
-                                metadata.withMeters(forwardedMeters),
-                                dependencies.identity(),
-                                topics,
-                                nodeClient)
-                        .bindService();
-        inProcessServer =
-                new InProcessGrpcServer(
-                        List.of(
-                                internalGroupService,
-                                internalMetadataService,
-                                StreamMarshallerBindings.bind(
-                                        new FetchGrpcHandler(
-                                                fetch.with(fetch.memory(), forwardedMeters)))));
+                        groups, resolver, offsets, new GrpcRemoteGroupClient(dependencies.peers()));
         var consumeStreams =
                 new ConsumeStreamFactory(
                         inProcessServer,
@@ -340,96 +349,118 @@ public final class ServiceWiring implements AutoCloseable {
                                 budgets.clients().produce().limitBytes() / CONSUME_BUDGET_DIVISOR),
                         budgets.consume(),
                         fetch);
-        var quorum =
-                new QuorumProgressService(
-                        dependencies.metadata(), access, new QuorumStatusClient(nodeClient));
-        kafkaFactory =
-                new KafkaAdapterFactory(
-                        dependencies,
-                        router,
+        serveOnBothListeners(
+                new GroupGrpcHandler(groups, groupAdmin, fetch, calls("group"), consumeStreams)
+                        .bindService());
+        return groups;
+    }
+
+    private void wireAdmin() {
+        var deletions =
+                new RetentionChangeGuard(
+                        dependencies.metadata(),
                         access,
-                        produceService,
+                        configs,
                         adminServices,
-                        reassignment.reassignments(),
-                        quorum,
-                        groupRoutes,
-                        timers);
+                        (node, timeoutMs) ->
+                                node == nodeId
+                                        ? dependencies.storage()
+                                        : new RemoteNodeStorageAdmin(
+                                                dependencies.peers(),
+                                                RequestContext.ofNode(nodeId),
+                                                node,
+                                                timeoutMs));
         var salvage =
-                new ReplicaSalvageGrpcHandler(
-                        metadata.withMeters(forwardedMeters),
-                        dependencies.identity().nodeId(),
-                        dependencies.peers());
-        forwardedServices =
-                List.of(
-                        salvage.bindService(),
-                        internalGroupService,
-                        internalMetadataService,
-                        StreamMarshallerBindings.bind(
-                                new ProduceGrpcHandler(
-                                        forwardedProduce, access, dependencies.producerIds())),
-                        StreamMarshallerBindings.bind(new FetchGrpcHandler(internalFetch)),
-                        new ExplainGrpcHandler(
-                                        explain.withMeters(forwardedMeters),
-                                        clusterStatus.health()::health)
-                                .bindService(),
-                        new NodeStorageGrpcHandler(
-                                        dependencies.storage(),
-                                        access,
-                                        new UnaryCallExecutor("admin", admin, forwardedMeters))
-                                .bindService(),
-                        new NodeUsageGrpcHandler(reassignment.localUsage(), forwardedStatusCalls)
-                                .bindService(),
-                        new NodeStatusGrpcHandler(
-                                        dependencies.identity().nodeId(),
-                                        dependencies.metadata(),
-                                        clusterStatus.statusService().collector(),
-                                        forwardedStatusCalls)
-                                .bindService(),
-                        new ClusterStatusGrpcHandler(
-                                        clusterStatus.statusService(),
-                                        clusterStatus.health(),
-                                        nodeClient,
-                                        forwardedStatusCalls)
-                                .bindService());
-        services =
-                List.of(
-                        new GroupGrpcHandler(
-                                        groupRoutes, groupAdmin, fetch, groupCalls, consumeStreams)
-                                .bindService(),
-                        StreamMarshallerBindings.bind(
-                                new ProduceGrpcHandler(
-                                        produce, access, dependencies.producerIds())),
-                        StreamMarshallerBindings.bind(new FetchGrpcHandler(fetch)),
-                        new MetadataGrpcHandler(
-                                        metadata, dependencies.identity(), topics, nodeClient)
-                                .bindService(),
-                        new AdminGrpcHandler(metadata, topics, adminServices, deletions, salvage)
-                                .bindService(),
-                        new ReassignmentGrpcHandler(
-                                        reassignment.reassignments(),
-                                        reassignment.decommissions(),
-                                        new UnaryCallExecutor(
-                                                "admin", admin, dependencies.metrics()))
-                                .bindService(),
-                        new ExplainGrpcHandler(explain, clusterStatus.health()::health)
-                                .bindService(),
-                        new ClusterStatusGrpcHandler(
-                                        clusterStatus.statusService(),
-                                        clusterStatus.health(),
-                                        nodeClient,
-                                        statusCalls)
-                                .bindService());
+                new ReplicaSalvageGrpcHandler(adminDependencies(), nodeId, dependencies.peers());
+        var topics = new TopicDescriber(dependencies.partitions(), access, configs);
+        services.add(
+                new AdminGrpcHandler(adminDependencies(), topics, adminServices, deletions, salvage)
+                        .bindService());
+        internalServices.add(salvage.bindService());
+        internalServices.add(
+                new NodeStorageGrpcHandler(dependencies.storage(), access, calls("admin"))
+                        .bindService());
+    }
+
+    private ClusterStatusWiring wireStatus(GroupRouter groups) {
+        var status =
+                ClusterStatusWiring.start(dependencies, access, forwarding, offsets, nodeClient);
+        subscribe(status.incidents());
+        var explain =
+                new ExplainDependencies(
+                        nodeId,
+                        adminDependencies(),
+                        resolver,
+                        forwarding,
+                        offsets,
+                        groups,
+                        dependencies.oldestFlushMs(),
+                        dependencies.identity()::clockWarning);
+        serveOnBothListeners(
+                new ExplainGrpcHandler(explain, status.health()::health).bindService());
+        serveOnBothListeners(
+                new ClusterStatusGrpcHandler(
+                                status.statusService(),
+                                status.health(),
+                                nodeClient,
+                                calls("status"))
+                        .bindService());
+        internalServices.add(
+                new NodeStatusGrpcHandler(
+                                nodeId,
+                                dependencies.metadata(),
+                                status.statusService().collector(),
+                                calls("status"))
+                        .bindService());
+        return status;
+    }
+
+    private ReassignmentService wireReassignments(ClusterStatusWiring status) {
+        var reassignment =
+                ReassignmentWiring.of(
+                        dependencies,
+                        access,
+                        adminServices.voters(),
+                        status.incidents(),
+                        admin,
+                        timers);
+        subscribe(reassignment.joinBalancer());
+        services.add(
+                new ReassignmentGrpcHandler(
+                                reassignment.reassignments(),
+                                reassignment.decommissions(),
+                                calls("admin"))
+                        .bindService());
+        internalServices.add(
+                new NodeUsageGrpcHandler(reassignment.localUsage(), calls("status")).bindService());
+        return reassignment.reassignments();
+    }
+
+    private UnaryCallExecutor calls(String api) {
+        return new UnaryCallExecutor(api, admin, resources);
+    }
+
+    /// Serves a gRPC service to clients, to nodes that forward their requests, and to the readers
+    /// behind `Consume` streams.
+    private void serveOnBothListeners(ServerServiceDefinition service) {
+        services.add(service);
+        internalServices.add(service);
+        inProcessServer.add(service);
+    }
+
+    private void subscribe(ImageListener listener) {
+        subscriptions.add(dependencies.metadata().subscribe(listener));
     }
 
     /// Returns the gRPC services of the client listener.
     public List<ServerServiceDefinition> services() {
-        return services;
+        return List.copyOf(services);
     }
 
     /// Returns the gRPC services of the internal listener, which handle requests that other nodes
     /// forward.
     public List<ServerServiceDefinition> forwardedServices() {
-        return forwardedServices;
+        return List.copyOf(internalServices);
     }
 
     /// Creates the adapter that serves the Kafka protocol on `listener`, backed by the same
@@ -463,9 +494,7 @@ public final class ServiceWiring implements AutoCloseable {
     @Override
     public void close() {
         inProcessServer.close();
-        partitionCountSubscription.close();
-        incidentSubscription.close();
-        joinSubscription.close();
+        subscriptions.forEach(ImageSubscription::close);
         timers.close();
         workers.shutdown();
         admin.shutdown();

@@ -44,7 +44,7 @@ class PackageDependenciesTest {
                     // Packages that all services use.
                     "error: config",
                     "security: error",
-                    "limits: error",
+                    "limits: error metrics security",
                     "metadata:",
                     // Inter-node communication, which uses gRPC regardless of the client's
                     // protocol.

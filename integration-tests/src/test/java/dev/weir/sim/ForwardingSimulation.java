@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import dev.weir.broker.limits.ApiLimits;
+import dev.weir.broker.limits.RequestResources;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.produce.ProduceService;
 import dev.weir.broker.routing.RequestPartitionResolver;
@@ -73,7 +75,11 @@ final class ForwardingSimulation {
         onImageChanged();
         var access = new AccessControl(Authorizer.ALLOW_ALL);
         var router = new RequestPartitionResolver(GATEWAY, () -> image, net, access);
-        produceService = new ProduceService(router, net, new Meters());
+        // The service uses only the meters; the adapters enforce the limits and budgets.
+        var resources =
+                new RequestResources(
+                        new ApiLimits(1, 1, 1, 1, 1, 1, 1, 1), 1, null, null, new Meters());
+        produceService = new ProduceService(router, net, resources);
         for (int i = 0; i < 3; i++) {
             producers.add(new SimForwardingProducer(this, i > 0));
         }

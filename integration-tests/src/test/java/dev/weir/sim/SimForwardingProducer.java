@@ -7,12 +7,12 @@ import dev.weir.broker.produce.ProduceBatchListener;
 import dev.weir.broker.produce.ProduceSession;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.ProduceReceipt;
 
-import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -33,12 +33,8 @@ final class SimForwardingProducer {
             EnumSet.of(ErrorReason.OUT_OF_ORDER_SEQUENCE, ErrorReason.UNKNOWN_PRODUCER_ID);
 
     private static final RequestContext CALLER =
-            new RequestContext(
-                    Principal.ANONYMOUS,
-                    "simulator",
-                    InetSocketAddress.createUnresolved("client", 1),
-                    RequestContext.NO_DEADLINE,
-                    false);
+            RequestContext.ofConnection(
+                    Principal.ANONYMOUS, "simulator", null, RequestContext.Source.CLIENT);
 
     private final ForwardingSimulation simulation;
     private final SimulationEngine engine;
@@ -106,7 +102,7 @@ final class SimForwardingProducer {
             batches.add(batch);
             long deadlineMs = engine.nowMs() + 1_000_000 + timeoutMs;
             session.append(
-                    simulation.topic(),
+                    ResolvedTopic.of(simulation.topic()),
                     partition,
                     bytes(batch),
                     new ProduceSession.Options(Acks.ALL, OptionalInt.empty(), deadlineMs),

@@ -9,9 +9,10 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.metadata.MetadataSource;
-import dev.weir.broker.net.ForwardingHeaders;
+import dev.weir.broker.net.ContextHeader;
 import dev.weir.broker.resend.RecordResender;
 import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.client.WeirClient;
 import dev.weir.metadata.config.Secret;
 
@@ -200,10 +201,13 @@ public final class ConsoleServer implements AutoCloseable {
             calls.serve(exchange, body -> ResendHandler.handle(resender, body));
             return;
         }
-        var host = exchange.getRemoteAddress().getAddress().getHostAddress();
         var callerHeaders =
-                ForwardingHeaders.interceptor(
-                        Principal.ANONYMOUS, PROTOCOL, host.replaceFirst("%.*", ""));
+                ContextHeader.interceptor(
+                        RequestContext.ofConnection(
+                                Principal.ANONYMOUS,
+                                PROTOCOL,
+                                exchange.getRemoteAddress(),
+                                RequestContext.Source.CLIENT));
         var channel = ClientInterceptors.intercept(dependencies.channel, callerHeaders);
         calls.serve(exchange, body -> bridge.call(method, body, channel));
     }

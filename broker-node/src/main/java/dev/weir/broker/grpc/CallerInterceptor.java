@@ -2,12 +2,14 @@
 package dev.weir.broker.grpc;
 
 import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.net.ApiErrorMapper;
-import dev.weir.broker.net.ForwardingHeaders;
+import dev.weir.broker.net.ContextHeader;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.RequestContext.Source;
 import dev.weir.mailbox.StreamTimer;
 
 import io.grpc.Attributes;
@@ -23,9 +25,6 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.SocketAddress;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
@@ -45,8 +44,6 @@ public final class CallerInterceptor implements ServerInterceptor {
     /// The protocol name in the request context.
     private static final String PROTOCOL = "grpc";
 
-    private static final SocketAddress UNKNOWN = InetSocketAddress.createUnresolved("unknown", 0);
-
     private static final Context.Key<RequestContext> CALLER = Context.key("weir-caller");
 
     private final NodeReadiness state;
@@ -54,8 +51,8 @@ public final class CallerInterceptor implements ServerInterceptor {
 
     /// Creates an interceptor.
     ///
-    /// @param isInternal whether the callers are other nodes. If so, the principal in their headers
-    ///   is trusted and their requests are not forwarded again
+    /// @param isInternal whether the callers are other nodes. Only then is their [ContextHeader]
+    ///   read
     public CallerInterceptor(NodeReadiness state, boolean isInternal) {
         this.state = state;
         this.isInternal = isInternal;
@@ -73,64 +70,66 @@ public final class CallerInterceptor implements ServerInterceptor {
                         && !service.startsWith(INTERNAL_SERVICE_PREFIX);
         var rejection = rejection(call.getAttributes(), isPublicApi);
         if (rejection.isPresent()) {
-            var exception = ApiErrorMapper.toException(rejection.get());
-            call.close(exception.getStatus(), trailers(exception.getTrailers()));
-            return new ServerCall.Listener<>() {};
+            return reject(call, rejection.get());
         }
-        var principal = isInternal ? ForwardingHeaders.principal(headers) : null;
-        return interceptCall(caller(call, principal, isInternal), call, headers, next);
+        return isInternal
+                ? startTrusted(Source.OTHER_NODE, call, headers, next)
+                : start(connectionContext(call, Source.CLIENT), call, headers, next);
     }
 
-    /// Returns the interceptor for in-process calls, whose headers name the principal. These calls
-    /// may be forwarded like the original client's.
-    static ServerInterceptor inProcess() {
+    /// Returns the interceptor for in-process calls, whose [ContextHeader] names the caller.
+    static ServerInterceptor inProcess(Source source) {
         return new ServerInterceptor() {
             @Override
             public <Q, A> ServerCall.Listener<Q> interceptCall(
                     ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-                var caller = caller(call, ForwardingHeaders.principal(headers), false);
-                return CallerInterceptor.interceptCall(
-                        withOriginalClient(caller, headers), call, headers, next);
+                return startTrusted(source, call, headers, next);
             }
         };
     }
 
-    /// Substitutes the original client's protocol and address, if another adapter of this node
-    /// passed them in the headers.
-    private static RequestContext withOriginalClient(RequestContext caller, Metadata headers) {
-        var protocol = ForwardingHeaders.protocol(headers);
-        var host = ForwardingHeaders.host(headers);
-        return protocol == null || host == null
-                ? caller
-                : new RequestContext(
-                        caller.principal(),
-                        protocol,
-                        new InetSocketAddress(InetAddress.ofLiteral(host), 0),
-                        caller.deadlineMs(),
-                        false);
+    /// Starts a call on behalf of the caller in its header. A call without the header is anonymous,
+    /// so that omitting it gains no permission.
+    private static <Q, A> ServerCall.Listener<Q> startTrusted(
+            Source source, ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        var header = headers.get(ContextHeader.KEY);
+        RequestContext caller;
+        try {
+            caller =
+                    header == null
+                            ? connectionContext(call, source)
+                            : ContextHeader.decode(header, source, StreamTimer.nowMs());
+        } catch (ApiException e) {
+            return reject(call, e.error());
+        }
+        return start(caller, call, headers, next);
     }
 
-    private static <Q, A> ServerCall.Listener<Q> interceptCall(
+    private static RequestContext connectionContext(ServerCall<?, ?> call, Source source) {
+        var address = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+        return RequestContext.ofConnection(Principal.ANONYMOUS, PROTOCOL, address, source);
+    }
+
+    private static <Q, A> ServerCall.Listener<Q> start(
             RequestContext caller,
             ServerCall<Q, A> call,
             Metadata headers,
             ServerCallHandler<Q, A> next) {
+        var deadline = Context.current().getDeadline();
+        var bounded =
+                deadline == null
+                        ? caller
+                        : caller.withDeadline(
+                                StreamTimer.nowMs()
+                                        + deadline.timeRemaining(TimeUnit.MILLISECONDS));
         return Contexts.interceptCall(
-                Context.current().withValue(CALLER, caller), call, headers, next);
+                Context.current().withValue(CALLER, bounded), call, headers, next);
     }
 
-    private static RequestContext caller(
-            ServerCall<?, ?> call, @Nullable Principal principal, boolean isForwarded) {
-        var address = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-        var deadline = Context.current().getDeadline();
-        return new RequestContext(
-                principal == null ? Principal.ANONYMOUS : principal,
-                PROTOCOL,
-                address == null ? UNKNOWN : address,
-                deadline == null
-                        ? RequestContext.NO_DEADLINE
-                        : StreamTimer.nowMs() + deadline.timeRemaining(TimeUnit.MILLISECONDS),
-                isForwarded);
+    private static <Q> ServerCall.Listener<Q> reject(ServerCall<Q, ?> call, ApiError error) {
+        var exception = ApiErrorMapper.toException(error);
+        call.close(exception.getStatus(), trailers(exception.getTrailers()));
+        return new ServerCall.Listener<>() {};
     }
 
     /// Returns the context of the current call. A handler reads it on entry and passes it on

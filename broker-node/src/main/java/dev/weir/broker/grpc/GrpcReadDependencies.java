@@ -6,9 +6,11 @@ import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.OpenStreamRegistry;
+import dev.weir.broker.limits.RequestResources;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.routing.ForwardingResources;
 import dev.weir.broker.routing.RequestPartitionResolver;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.mailbox.StreamTimer;
 
 import java.util.concurrent.Executor;
@@ -17,7 +19,6 @@ import java.util.concurrent.Executor;
 ///
 /// @param partitionCounts notifies consumers of topics' partition counts
 /// @param forwarding used for partitions that other nodes lead
-/// @param memory limits the records that have been read but not yet sent
 /// @param subscriptions limits the subscriptions of all fetch streams together
 /// @param workers a bounded pool that decodes records for structured reads
 /// @param timers runs idle timeouts and the timeouts of waiting reads
@@ -25,26 +26,21 @@ public record GrpcReadDependencies(
         RequestPartitionResolver router,
         PartitionCountNotifier partitionCounts,
         ForwardingResources forwarding,
-        ApiLimits limits,
-        FetchMemoryLimiter memory,
+        RequestResources resources,
         MemoryBudget subscriptions,
         Executor workers,
         StreamTimer timers,
-        RequestMeters meters,
         OpenStreamRegistry streams) {
 
-    /// Returns the same context with another memory limit and other meters.
-    public GrpcReadDependencies with(FetchMemoryLimiter otherMemory, RequestMeters otherMeters) {
-        return new GrpcReadDependencies(
-                router,
-                partitionCounts,
-                forwarding,
-                limits,
-                otherMemory,
-                subscriptions,
-                workers,
-                timers,
-                otherMeters,
-                streams);
+    public ApiLimits limits(RequestContext caller) {
+        return resources.limits(caller);
+    }
+
+    public FetchMemoryLimiter memory(RequestContext caller) {
+        return resources.memory(caller).fetch();
+    }
+
+    public RequestMeters meters(RequestContext caller) {
+        return resources.meters(caller);
     }
 }

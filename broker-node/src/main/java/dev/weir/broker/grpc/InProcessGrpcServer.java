@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc;
 
-import dev.weir.broker.net.ForwardingHeaders;
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.net.ContextHeader;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.LeaderRouting;
 import dev.weir.client.WeirClient;
@@ -12,6 +12,7 @@ import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
+import io.grpc.util.MutableHandlerRegistry;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -25,14 +26,19 @@ import java.util.UUID;
 public final class InProcessGrpcServer implements AutoCloseable {
 
     private final String name = "weir-" + UUID.randomUUID();
+    private final MutableHandlerRegistry registry = new MutableHandlerRegistry();
     private final Server server;
 
-    public InProcessGrpcServer(List<ServerServiceDefinition> services) {
+    /// @param source `CLIENT` if each call stands for a client's request, and `THIS_NODE` if the
+    ///   calls are parts of a request that is already counted
+    public InProcessGrpcServer(
+            List<ServerServiceDefinition> services, RequestContext.Source source) {
         var builder =
                 InProcessServerBuilder.forName(name)
                         .directExecutor()
-                        .intercept(CallerInterceptor.inProcess());
-        services.forEach(builder::addService);
+                        .fallbackHandlerRegistry(registry)
+                        .intercept(CallerInterceptor.inProcess(source));
+        services.forEach(registry::addService);
         try {
             server = builder.build().start();
         } catch (IOException e) {
@@ -40,11 +46,17 @@ public final class InProcessGrpcServer implements AutoCloseable {
         }
     }
 
+    /// Adds a service, which may itself be a client of this server.
+    public void add(ServerServiceDefinition service) {
+        registry.addService(service);
+    }
+
     /// Creates a client that connects only to this node, which forwards requests to other nodes as
     /// needed.
     ///
-    /// @param principal the principal on whose behalf all calls are made
-    public WeirClient client(Principal principal) {
+    /// @param caller the caller on whose behalf all calls are made. Its deadline does not apply,
+    ///   because the client may still have to commit offsets and leave its group
+    public WeirClient client(RequestContext caller) {
         var config =
                 ConnectionConfig.of(ConnectionConfig.DEFAULT_BOOTSTRAP_SERVERS)
                         .withRouting(LeaderRouting.VIA_BOOTSTRAP);
@@ -53,12 +65,12 @@ public final class InProcessGrpcServer implements AutoCloseable {
                 _ ->
                         InProcessChannelBuilder.forName(name)
                                 .directExecutor()
-                                .intercept(ForwardingHeaders.interceptor(principal))
+                                .intercept(ContextHeader.interceptor(caller.withoutDeadline()))
                                 .build());
     }
 
-    /// Opens a channel to this server. Each call must name its principal through
-    /// [ForwardingHeaders#interceptor].
+    /// Opens a channel to this server. Each call must name its caller through
+    /// [ContextHeader#interceptor].
     public ManagedChannel connect() {
         return InProcessChannelBuilder.forName(name).directExecutor().build();
     }

@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc;
 
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.error.InternalErrors;
-import dev.weir.broker.metrics.RequestMeters;
+import dev.weir.broker.error.Failures;
+import dev.weir.broker.limits.RequestResources;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.security.RequestContext;
 
@@ -13,7 +10,6 @@ import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -23,7 +19,7 @@ import java.util.function.Function;
 /// to the client.
 ///
 /// @param api the service's name in metrics
-public record UnaryCallExecutor(String api, Executor pool, RequestMeters meters) {
+public record UnaryCallExecutor(String api, Executor pool, RequestResources resources) {
 
     /// Runs `handler` on the pool, in the call's gRPC context, and responds with its result.
     /// Rejects the call with `NODE_OVERLOADED` if the pool's queue is full.
@@ -35,17 +31,8 @@ public record UnaryCallExecutor(String api, Executor pool, RequestMeters meters)
         try {
             pool.execute(Context.current().wrap(() -> invoke(responseObserver, caller, handler)));
         } catch (RejectedExecutionException full) {
-            reject(responseObserver, overloaded());
+            fail(responseObserver, caller, full);
         }
-    }
-
-    private static ApiError overloaded() {
-        return ApiError.of(ErrorReason.NODE_OVERLOADED, "too many concurrent requests; retry");
-    }
-
-    public void reject(StreamObserver<?> responseObserver, ApiError error) {
-        meters.rejected(api, error.reason().name());
-        responseObserver.onError(ApiErrorMapper.toException(error));
     }
 
     private <T> void invoke(
@@ -56,7 +43,7 @@ public record UnaryCallExecutor(String api, Executor pool, RequestMeters meters)
         try {
             stage = handler.apply(caller);
         } catch (RuntimeException | Error e) {
-            fail(responseObserver, e);
+            fail(responseObserver, caller, e);
             return;
         }
         stage.whenComplete(
@@ -65,28 +52,15 @@ public record UnaryCallExecutor(String api, Executor pool, RequestMeters meters)
                         responseObserver.onNext(response);
                         responseObserver.onCompleted();
                     } else {
-                        fail(responseObserver, failure);
+                        fail(responseObserver, caller, failure);
                     }
                 });
     }
 
-    /// Returns the cause of `failure` without its `CompletionException` wrappers.
-    public static Throwable unwrap(Throwable failure) {
-        Throwable cause = failure;
-        while (cause instanceof CompletionException && cause.getCause() != null) {
-            cause = cause.getCause();
-        }
-        return cause;
-    }
-
-    private void fail(StreamObserver<?> responseObserver, Throwable failure) {
-        var cause = unwrap(failure);
-        if (cause instanceof ApiException rejection) {
-            reject(responseObserver, rejection.error());
-        } else if (cause instanceof RejectedExecutionException) {
-            reject(responseObserver, overloaded());
-        } else {
-            reject(responseObserver, InternalErrors.logAndConvert("the " + api + " call", cause));
-        }
+    /// Ends a call with the error for `failure`; see [Failures#toError].
+    public void fail(StreamObserver<?> responseObserver, RequestContext caller, Throwable failure) {
+        var error = Failures.toError("the " + api + " call", failure);
+        resources.meters(caller).rejected(api, error.reason().name());
+        responseObserver.onError(ApiErrorMapper.toException(error));
     }
 }

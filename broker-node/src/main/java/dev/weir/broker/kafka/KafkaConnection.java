@@ -87,12 +87,13 @@ final class KafkaConnection extends ChannelDuplexHandler
         this.handlers = handlers;
         this.streams = streams;
         this.caller =
-                new RequestContext(
+                RequestContext.ofConnection(
                         Principal.ANONYMOUS,
                         "kafka",
                         address,
-                        RequestContext.NO_DEADLINE,
-                        context.isInternal());
+                        context.isInternal()
+                                ? RequestContext.Source.OTHER_NODE
+                                : RequestContext.Source.CLIENT);
         this.orderedExecutor = new SerialExecutor(context.workers());
         this.frames = new RequestFrameReader(context, this, this::processInbound);
     }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.common.Endpoint;
-import dev.weir.metadata.image.TopicImage;
 import dev.weir.replica.storage.PartitionRegistry;
 
 import java.util.Optional;
@@ -20,7 +20,7 @@ public record LeaderHintResolver(KafkaClusterView node, PartitionRegistry partit
 
     /// Returns the leader in the latest metadata image, which may be newer than `topic`. Empty if
     /// there is none, and always in gateway mode.
-    public Optional<Leader> find(TopicImage topic, int partition) {
+    public Optional<Leader> find(ResolvedTopic topic, int partition) {
         if (node.isGateway()) {
             return Optional.empty();
         }
@@ -45,7 +45,7 @@ public record LeaderHintResolver(KafkaClusterView node, PartitionRegistry partit
     }
 
     /// Returns the log start offset of the local replica, or -1 if this node has none.
-    public long logStartOffset(TopicImage topic, int partition) {
+    public long logStartOffset(ResolvedTopic topic, int partition) {
 
         return partitions
                 .find(new TopicIdPartition(topic.topicId(), partition))

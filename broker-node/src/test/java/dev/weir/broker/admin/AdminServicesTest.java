@@ -4,7 +4,6 @@ package dev.weir.broker.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import dev.weir.broker.EmptyPartitionRegistry;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.admin.ConfigAdminService.Scope;
 import dev.weir.broker.config.BrokerConfig;
@@ -12,7 +11,7 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.metadata.AppliedOffsetTracker;
-import dev.weir.broker.routing.LeaderOffsetFetcher;
+import dev.weir.broker.routing.OffsetLookupService;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.RequestedTopic;
@@ -65,7 +64,7 @@ class AdminServicesTest {
                         new ApiLimits(1, 1, 1, 1, 1, 1, MAX_PARTITIONS, 1),
                         new EffectiveConfigs(
                                 BrokerConfig.of(TestNode.settings(directory, UUID.randomUUID()))),
-                        new LeaderOffsetFetcher(null, new EmptyPartitionRegistry()));
+                        new OffsetLookupService(null, null, null));
     }
 
     @Test

@@ -20,7 +20,7 @@ import dev.weir.broker.routing.ForwardingResources;
 import dev.weir.broker.routing.ReadBounds;
 import dev.weir.broker.routing.ReadStartPosition;
 import dev.weir.broker.routing.core.Leadership;
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.TestCallers;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.SerialExecutor;
 import dev.weir.mailbox.StreamTimer;
@@ -235,7 +235,7 @@ class ForwardedFetchTest {
                         budget);
         fetches =
                 new FetchForwarder(
-                        forwarding, new EmptyPartitionRegistry(), Principal.ANONYMOUS, reader);
+                        forwarding, new EmptyPartitionRegistry(), TestCallers.ANONYMOUS, reader);
     }
 
     @AfterEach

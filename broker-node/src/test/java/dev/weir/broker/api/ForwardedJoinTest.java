@@ -23,20 +23,19 @@ import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.grpc.group.GroupGrpcHandler;
 import dev.weir.broker.grpc.group.GrpcRemoteGroupClient;
 import dev.weir.broker.grpc.produce.PartitionCountNotifier;
-import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.limits.OpenStreamRegistry;
-import dev.weir.broker.metrics.RequestMeters;
+import dev.weir.broker.limits.TestResources;
 import dev.weir.broker.net.ApiErrorMapper;
-import dev.weir.broker.net.ForwardingHeaders;
+import dev.weir.broker.net.ContextHeader;
 import dev.weir.broker.routing.ForwardingResources;
 import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.TestCallers;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionCreated;
@@ -177,12 +176,10 @@ class ForwardedJoinTest {
                         new RequestPartitionResolver(SELF, source::image, partitions, access),
                         new PartitionCountNotifier(source::image, Runnable::run),
                         forwarding,
-                        new ApiLimits(1, 1, 1, 1, 1, 1, 1, 1),
-                        forwarding.fetchMemory(),
+                        TestResources.create(),
                         new MemoryBudget(1 << 20),
                         Runnable::run,
                         timers,
-                        RequestMeters.NONE,
                         new OpenStreamRegistry());
         var routes = new GroupRouter(groups, source, forwarding, access);
         service =
@@ -191,9 +188,10 @@ class ForwardedJoinTest {
                         new GroupAdminService(
                                 routes,
                                 context.router(),
+                                null,
                                 new GrpcRemoteGroupClient(forwarding.peers())),
                         context,
-                        new UnaryCallExecutor("group", Runnable::run, RequestMeters.NONE),
+                        new UnaryCallExecutor("group", Runnable::run, TestResources.create()),
                         null);
         self = new InProcessEndpoint(service);
     }
@@ -260,7 +258,7 @@ class ForwardedJoinTest {
         try {
             var forwarded =
                     ClientInterceptors.intercept(
-                            internal.channel, ForwardingHeaders.interceptor(Principal.ANONYMOUS));
+                            internal.channel, ContextHeader.interceptor(TestCallers.ANONYMOUS));
             var member = new TestGroupMember(forwarded, TestGroupMember.of("g", "t").build());
 
             var rejection = member.awaitRejection();

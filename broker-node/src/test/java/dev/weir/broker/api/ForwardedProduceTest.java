@@ -7,8 +7,8 @@ import dev.weir.broker.EmptyPartitionRegistry;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.limits.FetchMemoryLimiter;
-import dev.weir.broker.metrics.RequestMeters;
-import dev.weir.broker.net.ForwardingHeaders;
+import dev.weir.broker.limits.TestResources;
+import dev.weir.broker.net.ContextHeader;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.produce.NodeForwardingEnvironment;
 import dev.weir.broker.produce.ProduceBatchListener;
@@ -21,14 +21,11 @@ import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.broker.security.TestCallers;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.image.TopicImage;
-import dev.weir.metadata.record.PartitionCreated;
-import dev.weir.metadata.record.PartitionState;
-import dev.weir.metadata.record.TopicCreated;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordReader;
 import dev.weir.replica.core.Acks;
@@ -43,7 +40,6 @@ import org.junit.jupiter.api.Test;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -129,23 +125,12 @@ class ForwardedProduceTest {
                 new RequestPartitionResolver(
                         SELF, () -> ClusterImage.EMPTY, new EmptyPartitionRegistry(), access);
         return new ProduceService(
-                        router, new NodeForwardingEnvironment(forwarding), RequestMeters.NONE)
+                        router, new NodeForwardingEnvironment(forwarding), TestResources.create())
                 .openSession(TestCallers.client("anna", deadlineMs));
     }
 
-    /// Returns the topic as the request resolved it, with another node as the leader.
-    private TopicImage topic() {
-        var state =
-                PartitionState.builder(List.of(1, 2), List.of(new UUID(9, 1), new UUID(9, 2)))
-                        .build();
-        return ClusterImage.EMPTY
-                .with(
-                        List.of(
-                                new TopicCreated(partition.topicId(), "t"),
-                                new PartitionCreated(partition.topicId(), 0, state)))
-                .topics()
-                .topic(partition.topicId())
-                .orElseThrow();
+    private ResolvedTopic topic() {
+        return new ResolvedTopic(partition.topicId(), "orders", 1);
     }
 
     private RecordingListener send(ByteBuffer batch) {
@@ -191,7 +176,10 @@ class ForwardedProduceTest {
         assertThat(received.request().getTopic().getId())
                 .isEqualTo(TopicRefs.bytes(partition.topicId()));
         assertThat(received.request().getLeaderEpoch()).isZero();
-        assertThat(ForwardingHeaders.principal(one.headers)).isEqualTo(new Principal("anna"));
+        var caller =
+                ContextHeader.decode(
+                        one.headers.get(ContextHeader.KEY), RequestContext.Source.OTHER_NODE, 0);
+        assertThat(caller.principal()).isEqualTo(new Principal.User("anna"));
         assertThat(listener.awaitReceipt().baseOffset()).isZero();
         assertThat(listener.released).hasValue(1);
     }

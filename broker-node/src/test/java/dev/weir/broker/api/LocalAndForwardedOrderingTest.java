@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.limits.FetchMemoryLimiter;
-import dev.weir.broker.metrics.RequestMeters;
+import dev.weir.broker.limits.TestResources;
 import dev.weir.broker.produce.NodeForwardingEnvironment;
 import dev.weir.broker.produce.ProduceBatchListener;
 import dev.weir.broker.produce.ProduceService;
@@ -16,6 +16,7 @@ import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.broker.security.TestCallers;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.StreamTimer;
@@ -82,7 +83,9 @@ class LocalAndForwardedOrderingTest {
                     new FetchMemoryLimiter(1 << 20));
     private final ProduceSession session =
             new ProduceService(
-                            router, new NodeForwardingEnvironment(forwarding), RequestMeters.NONE)
+                            router,
+                            new NodeForwardingEnvironment(forwarding),
+                            TestResources.create())
                     .openSession(TestCallers.client("anna", RequestContext.NO_DEADLINE));
 
     /// A replica that queues produce commands for the test to complete.
@@ -214,7 +217,7 @@ class LocalAndForwardedOrderingTest {
         var topic = image.topics().topic(partition.topicId()).orElseThrow();
         long deadlineMs = StreamTimer.nowMs() + 30_000;
         session.append(
-                topic,
+                ResolvedTopic.of(topic),
                 partition.partition(),
                 TestApiClient.sequenced(7, 0, sequence++, value),
                 new ProduceSession.Options(Acks.ALL, OptionalInt.empty(), deadlineMs),

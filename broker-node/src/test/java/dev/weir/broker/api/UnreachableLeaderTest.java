@@ -26,8 +26,8 @@ import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.limits.OpenStreamRegistry;
+import dev.weir.broker.limits.TestResources;
 import dev.weir.broker.metadata.AppliedOffsetTracker;
-import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.net.PeerChannels;
 import dev.weir.broker.routing.ForwardingResources;
 import dev.weir.broker.routing.RequestPartitionResolver;
@@ -150,7 +150,7 @@ class UnreachableLeaderTest {
                         ForkJoinPool.commonPool(),
                         ForkJoinPool.commonPool(),
                         new OpenStreamRegistry(),
-                        RequestMeters.NONE);
+                        TestResources.create());
         var forwarding =
                 new ForwardingResources(
                         SELF,
@@ -163,6 +163,7 @@ class UnreachableLeaderTest {
                 metadata,
                 router,
                 forwarding,
+                null,
                 new GroupRouter(groups, source, forwarding, access),
                 () -> 0,
                 () -> "");

@@ -17,7 +17,7 @@ import dev.weir.broker.grpc.produce.ProduceRequestDispatcher;
 import dev.weir.broker.grpc.produce.ProduceResponseCallback;
 import dev.weir.broker.grpc.produce.ProtoRecordBatchEncoder;
 import dev.weir.broker.limits.NodeReadiness;
-import dev.weir.broker.metrics.RequestMeters;
+import dev.weir.broker.limits.TestResources;
 import dev.weir.broker.produce.ProduceService;
 import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.AccessControl;
@@ -49,9 +49,9 @@ class InternalErrorsTest {
         var router =
                 new RequestPartitionResolver(
                         1, () -> ClusterImage.EMPTY, new EmptyPartitionRegistry(), access);
-        var produceService = new ProduceService(router, null, RequestMeters.NONE);
+        var produceService = new ProduceService(router, null, TestResources.create());
         var encoder = new ProtoRecordBatchEncoder(_ -> 1 << 20, System::currentTimeMillis);
-        var requests = new ProduceRequestDispatcher(produceService, encoder, RequestMeters.NONE);
+        var requests = new ProduceRequestDispatcher(produceService, encoder);
         var received = new ArrayList<String>();
 
         requests.produce(
@@ -80,7 +80,7 @@ class InternalErrorsTest {
 
     @Test
     void jvmErrorFailsUnaryCallWithInternalError() throws IOException {
-        var calls = new UnaryCallExecutor("metadata", Runnable::run, RequestMeters.NONE);
+        var calls = new UnaryCallExecutor("metadata", Runnable::run, TestResources.create());
         var name = UUID.randomUUID().toString();
         var state = new NodeReadiness();
         state.advance(NodeReadiness.Stage.READY);

@@ -9,10 +9,12 @@ import dev.weir.broker.admin.RetentionImpactEstimate;
 import dev.weir.broker.admin.RetentionImpactQuery;
 import dev.weir.broker.grpc.admin.NodeStorageGrpcHandler;
 import dev.weir.broker.grpc.admin.RemoteNodeStorageAdmin;
-import dev.weir.broker.metrics.RequestMeters;
+import dev.weir.broker.limits.TestResources;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.TestCallers;
 import dev.weir.replica.storage.OrphanedPartition;
 
 import io.grpc.ServerInterceptors;
@@ -33,8 +35,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 /// Tests the authorization of inter-node calls that list and delete orphaned partitions.
 class NodeStorageGrpcHandlerTest {
 
-    private static final Principal ADMIN = new Principal("admin");
-    private static final Principal VIEWER = new Principal("viewer");
+    private static final RequestContext ADMIN =
+            TestCallers.client("admin", RequestContext.NO_DEADLINE);
+    private static final RequestContext VIEWER =
+            TestCallers.client("viewer", RequestContext.NO_DEADLINE);
 
     private final List<Principal> deleters = new CopyOnWriteArrayList<>();
 
@@ -42,35 +46,39 @@ class NodeStorageGrpcHandlerTest {
     void orphansAreListedAndDeletedOnlyForAuthorizedPrincipals() throws IOException {
         var access =
                 new AccessControl(
-                        (principal, action) ->
-                                principal.equals(ADMIN)
-                                        || (principal.equals(VIEWER)
+                        (caller, action) ->
+                                caller.principal().equals(ADMIN.principal())
+                                        || (caller.principal().equals(VIEWER.principal())
                                                 && action.operation() == Operation.DESCRIBE));
         var handler =
                 new NodeStorageGrpcHandler(
                         new Storage(),
                         access,
-                        new UnaryCallExecutor("admin", Runnable::run, RequestMeters.NONE));
+                        new UnaryCallExecutor("admin", Runnable::run, TestResources.create()));
         var name = InProcessServerBuilder.generateName();
         var server =
                 InProcessServerBuilder.forName(name)
                         .addService(
                                 ServerInterceptors.intercept(
-                                        handler, CallerInterceptor.inProcess()))
+                                        handler,
+                                        CallerInterceptor.inProcess(
+                                                RequestContext.Source.OTHER_NODE)))
                         .build()
                         .start();
         var channel = InProcessChannelBuilder.forName(name).build();
         try {
-            var remote = new RemoteNodeStorageAdmin(_ -> Optional.of(channel), 2, 60_000);
+            var remote =
+                    new RemoteNodeStorageAdmin(
+                            _ -> Optional.of(channel), RequestContext.ofNode(1), 2, 60_000);
 
-            assertThatThrownBy(remote.orphans(Set.of(), false, Principal.ANONYMOUS)::join)
+            assertThatThrownBy(remote.orphans(Set.of(), false, TestCallers.ANONYMOUS)::join)
                     .hasMessageContaining("PERMISSION_DENIED");
             assertThatThrownBy(remote.orphans(Set.of(), true, VIEWER)::join)
                     .hasMessageContaining("PERMISSION_DENIED");
             assertThat(remote.orphans(Set.of(), false, VIEWER).join()).isEmpty();
             assertThat(remote.orphans(Set.of(), true, ADMIN).join()).isEmpty();
 
-            assertThat(deleters).containsExactly(ADMIN);
+            assertThat(deleters).containsExactly(ADMIN.principal());
         } finally {
             channel.shutdownNow();
             server.shutdownNow();
@@ -87,9 +95,9 @@ class NodeStorageGrpcHandlerTest {
 
         @Override
         public CompletableFuture<List<OrphanedPartition>> orphans(
-                Set<UUID> topicIds, boolean deletes, Principal principal) {
+                Set<UUID> topicIds, boolean deletes, RequestContext caller) {
             if (deletes) {
-                deleters.add(principal);
+                deleters.add(caller.principal());
             }
             return CompletableFuture.completedFuture(List.of());
         }

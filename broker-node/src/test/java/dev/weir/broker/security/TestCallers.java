@@ -15,13 +15,22 @@ public final class TestCallers {
     ///
     /// @param deadlineMs the deadline on the monotonic clock
     public static RequestContext client(String name, long deadlineMs) {
-        return new RequestContext(new Principal(name), "test", address(), deadlineMs, false);
+        return new RequestContext(
+                new Principal.User(name),
+                "test",
+                address(),
+                deadlineMs,
+                RequestContext.Source.CLIENT);
     }
 
     /// Returns the context of a node that forwards a request on behalf of its client.
     public static RequestContext node() {
         return new RequestContext(
-                Principal.ANONYMOUS, "test", address(), RequestContext.NO_DEADLINE, true);
+                Principal.ANONYMOUS,
+                "test",
+                address(),
+                RequestContext.NO_DEADLINE,
+                RequestContext.Source.OTHER_NODE);
     }
 
     private static InetSocketAddress address() {

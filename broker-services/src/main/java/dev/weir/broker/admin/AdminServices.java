@@ -4,7 +4,7 @@ package dev.weir.broker.admin;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.metadata.MetadataSource;
-import dev.weir.broker.routing.LeaderOffsetFetcher;
+import dev.weir.broker.routing.OffsetLookupService;
 import dev.weir.broker.security.AccessControl;
 
 /// Bundles the administrative services that the protocol adapters share.
@@ -34,7 +34,7 @@ public record AdminServices(
             AccessControl access,
             ApiLimits limits,
             EffectiveConfigs configs,
-            LeaderOffsetFetcher leaderOffsets) {
+            OffsetLookupService leaderOffsets) {
         var submitter = new CommandSubmitter(metadata, appliedOffset);
         return new AdminServices(
                 new TopicAdminService(metadata, access, limits, configs, submitter),

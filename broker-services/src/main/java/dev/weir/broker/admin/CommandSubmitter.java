@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -81,13 +80,11 @@ public record CommandSubmitter(MetadataSource metadata, AppliedOffsetTracker app
         if (command instanceof ControllerCommand.VoterCommand) {
             return command;
         }
-        var host =
-                caller.address() instanceof InetSocketAddress address
-                        ? address.getHostString()
-                        : "";
+
         return new ControllerCommand.Attributed(
                 command,
-                new MetadataChangeAuthor(caller.principal().name(), host, caller.protocol()));
+                new MetadataChangeAuthor(
+                        caller.principal().name(), caller.host(), caller.protocol()));
     }
 
     /// A committed change is reported as successful even if this node is slow to apply it.

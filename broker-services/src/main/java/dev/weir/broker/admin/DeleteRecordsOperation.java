@@ -3,13 +3,14 @@ package dev.weir.broker.admin;
 
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.Failures;
 import dev.weir.broker.error.PartitionErrors;
 import dev.weir.broker.metadata.MetadataSource;
-import dev.weir.broker.routing.LeaderOffsetFetcher;
+import dev.weir.broker.routing.OffsetLookupService;
 import dev.weir.broker.routing.ReadStartPosition;
-import dev.weir.broker.routing.RetryingLeaderCall;
+import dev.weir.broker.routing.RouteTarget;
 import dev.weir.broker.routing.core.LeaderRetryPolicy;
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.StreamTimer;
@@ -42,7 +43,7 @@ final class DeleteRecordsOperation {
     private static final long MAX_CLOCK_SKEW_MS = 60_000;
 
     private final MetadataSource metadata;
-    private final LeaderOffsetFetcher leaderOffsets;
+    private final OffsetLookupService leaderOffsets;
     private final Target target;
     private final ReadStartPosition before;
 
@@ -55,11 +56,11 @@ final class DeleteRecordsOperation {
     /// The partition to delete from, the caller, and the deadline for the leader's responses.
     ///
     /// @param deadlineMs a monotonic time
-    record Target(TopicImage topic, int partition, Principal principal, long deadlineMs) {}
+    record Target(TopicImage topic, int partition, RequestContext caller, long deadlineMs) {}
 
     DeleteRecordsOperation(
             MetadataSource metadata,
-            LeaderOffsetFetcher leaderOffsets,
+            OffsetLookupService leaderOffsets,
             Target target,
             ReadStartPosition before) {
         this.metadata = metadata;
@@ -176,13 +177,11 @@ final class DeleteRecordsOperation {
                         markDeleted(response.logStartOffset());
                         done.complete(null);
                     } else if (StreamTimer.nowMs() < target.deadlineMs) {
-                        var _ =
-                                leaderOffsets
-                                        .forwarding()
-                                        .timers()
-                                        .schedule(
-                                                LeaderRetryPolicy.POLL_INTERVAL_MS,
-                                                () -> awaitLeader(done));
+                        leaderOffsets
+                                .scheduler()
+                                .schedule(
+                                        LeaderRetryPolicy.POLL_INTERVAL_MS,
+                                        () -> awaitLeader(done));
                     } else {
                         onLeaderUnconfirmed(
                                 "the leader did not apply the deletion before the deadline");
@@ -225,12 +224,19 @@ final class DeleteRecordsOperation {
         var state = metadata.image().topics().partition(id());
         var epoch =
                 state.isPresent() ? OptionalInt.of(state.get().leaderEpoch()) : OptionalInt.empty();
-        leaderOffsets.fetch(
-                query,
-                new RetryingLeaderCall.Target(
-                        target.principal, id(), errors(epoch), target.deadlineMs),
-                onResponse,
-                onRejected);
+        var caller = target.caller.withDeadline(target.deadlineMs);
+        var _ =
+                leaderOffsets
+                        .lookUp(caller, new RouteTarget(id(), errors(epoch)), query)
+                        .whenComplete(
+                                (found, failure) -> {
+                                    if (failure == null) {
+                                        onResponse.accept(found);
+                                    } else {
+                                        onRejected.accept(
+                                                Failures.toError("an offset lookup", failure));
+                                    }
+                                });
     }
 
     private PartitionErrors errors(OptionalInt epoch) {

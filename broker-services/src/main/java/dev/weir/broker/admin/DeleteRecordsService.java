@@ -7,13 +7,13 @@ import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.error.MessageSanitizer;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.metadata.MetadataSource;
-import dev.weir.broker.routing.LeaderOffsetFetcher;
+import dev.weir.broker.routing.OffsetLookupService;
 import dev.weir.broker.routing.ReadStartPosition;
-import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedPartition;
+import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.StreamTimer;
@@ -39,7 +39,7 @@ public final class DeleteRecordsService {
     private final AccessControl access;
     private final ApiLimits limits;
     private final EffectiveConfigs configs;
-    private final LeaderOffsetFetcher leaderOffsets;
+    private final OffsetLookupService leaderOffsets;
     private final CommandSubmitter submitter;
 
     DeleteRecordsService(
@@ -47,7 +47,7 @@ public final class DeleteRecordsService {
             AccessControl access,
             ApiLimits limits,
             EffectiveConfigs configs,
-            LeaderOffsetFetcher leaderOffsets,
+            OffsetLookupService leaderOffsets,
             CommandSubmitter submitter) {
         this.metadata = metadata;
         this.access = access;
@@ -99,7 +99,7 @@ public final class DeleteRecordsService {
             PartitionRequest request, RequestContext caller, long deadlineMs) {
         var image = metadata.image();
         var topic = access.resolveTopic(image, request.partition.topic(), caller, Operation.DELETE);
-        int partition = RequestPartitionResolver.partition(topic, request.partition.number());
+        int partition = ResolvedTopic.of(topic).partition(request.partition.number()).partition();
         if (!configs.hasDeletePolicy(image, topic)) {
             throw new ApiException(
                     ApiError.of(
@@ -109,8 +109,7 @@ public final class DeleteRecordsService {
                                     + ": its cleanup.policy is compact"));
         }
         DeleteRecordsOperation.validate(request.before, System.currentTimeMillis());
-        var target =
-                new DeleteRecordsOperation.Target(topic, partition, caller.principal(), deadlineMs);
+        var target = new DeleteRecordsOperation.Target(topic, partition, caller, deadlineMs);
         return new DeleteRecordsOperation(metadata, leaderOffsets, target, request.before);
     }
 

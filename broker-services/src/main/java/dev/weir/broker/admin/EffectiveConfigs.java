@@ -44,12 +44,10 @@ public record EffectiveConfigs(BrokerConfig config) {
     }
 
     /// Returns the topic's `max.message.bytes`.
-    public int maxMessageBytes(ClusterImage image, TopicImage topic) {
+    public int maxMessageBytes(ClusterImage image, UUID topicId) {
         // The replication factor does not affect this key.
         return Math.toIntExact(
-                resolver(image)
-                        .forTopic(ConfigKeys.MAX_MESSAGE_BYTES, topic.topicId(), 1)
-                        .number());
+                resolver(image).forTopic(ConfigKeys.MAX_MESSAGE_BYTES, topicId, 1).number());
     }
 
     private static List<EffectiveConfigValue> ofTopic(

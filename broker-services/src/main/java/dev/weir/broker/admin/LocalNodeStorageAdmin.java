@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin;
 
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.OffsetQuery;
@@ -98,7 +98,7 @@ public record LocalNodeStorageAdmin(DataDirectories data, Runnable onOrphansDele
 
     @Override
     public CompletableFuture<List<OrphanedPartition>> orphans(
-            Set<UUID> topicIds, boolean deletes, Principal principal) {
+            Set<UUID> topicIds, boolean deletes, RequestContext caller) {
         // The deletion blocks on the disk, which is not allowed on the threads that serve admin
         // calls.
         return CompletableFuture.supplyAsync(

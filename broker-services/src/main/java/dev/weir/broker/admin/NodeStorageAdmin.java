@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin;
 
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.replica.storage.OrphanedPartition;
 
 import java.util.List;
@@ -27,10 +27,10 @@ public interface NodeStorageAdmin {
     /// Lists the node's orphaned partitions, and optionally deletes them durably.
     ///
     /// @param topicIds the topics to select; empty selects all
-    /// @param principal the caller, which a remote node authorizes again
+    /// @param caller the caller, which a remote node authorizes again
     /// @return the selected partitions; fails if the node does not respond or its disk fails
     CompletableFuture<List<OrphanedPartition>> orphans(
-            Set<UUID> topicIds, boolean deletes, Principal principal);
+            Set<UUID> topicIds, boolean deletes, RequestContext caller);
 
     /// Gives access to the storage of any node.
     @FunctionalInterface

@@ -4,7 +4,6 @@ package dev.weir.broker.admin;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
-import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.quorum.QuorumStatus;
@@ -64,7 +63,7 @@ public record QuorumProgressService(MetadataSource metadata, AccessControl acces
     public interface Peers {
 
         /// Completes with an empty result if the node does not respond in time.
-        CompletableFuture<Optional<Report>> query(int nodeId, Principal principal);
+        CompletableFuture<Optional<Report>> query(int nodeId, RequestContext caller);
     }
 
     /// Describes the quorum. A request forwarded by another node is served from local state only.
@@ -113,7 +112,7 @@ public record QuorumProgressService(MetadataSource metadata, AccessControl acces
             int nodeId, QuorumStatus status, RequestContext caller) {
         return nodeId == status.nodeId()
                 ? CompletableFuture.completedFuture(Optional.of(localReport()))
-                : peers.query(nodeId, caller.principal());
+                : peers.query(nodeId, caller);
     }
 
     private Report localReport() {

@@ -4,7 +4,6 @@ package dev.weir.broker.admin;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
-import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.common.TopicIdPartition;
@@ -47,7 +46,7 @@ public record ReplicaDiskUsageService(
         /// Completes with the node's replicas of a topic, or with an empty result if it does not
         /// respond in time.
         CompletableFuture<Optional<List<ReplicaUsage>>> query(
-                int nodeId, UUID topicId, Principal principal);
+                int nodeId, UUID topicId, RequestContext caller);
     }
 
     /// Queries all nodes that host replicas of a topic. For a forwarded request, reports only the
@@ -64,10 +63,7 @@ public record ReplicaDiskUsageService(
         var responses = new TreeMap<Integer, CompletableFuture<Optional<List<ReplicaUsage>>>>();
         for (var node : nodes(topic)) {
             responses.put(
-                    node,
-                    node == nodeId
-                            ? local
-                            : peers.query(node, topic.topicId(), caller.principal()));
+                    node, node == nodeId ? local : peers.query(node, topic.topicId(), caller));
         }
         return CompletableFuture.allOf(responses.values().toArray(CompletableFuture<?>[]::new))
                 .thenApply(_ -> merge(responses));

@@ -204,7 +204,7 @@ public final class RetentionChangeGuard {
         access.requireCluster(caller, allowsDeletion ? Operation.ALTER : Operation.DESCRIBE);
         ConfigAdminService.requireBroker(metadata.image(), nodeId);
         return nodes.of(nodeId, caller.timeoutMs(StreamTimer.nowMs(), ApiLimits.ACK_TIMEOUT_MS))
-                .orphans(topicIds, allowsDeletion, caller.principal())
+                .orphans(topicIds, allowsDeletion, caller)
                 .exceptionally(
                         failure -> {
                             throw new ApiException(

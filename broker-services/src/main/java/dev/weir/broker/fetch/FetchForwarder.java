@@ -10,7 +10,7 @@ import dev.weir.broker.routing.UpstreamFetchStream;
 import dev.weir.broker.routing.UpstreamFetchStream.Push;
 import dev.weir.broker.routing.core.LeaderRetryPolicy;
 import dev.weir.broker.routing.core.LeaderRetryPolicy.Step;
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatches;
@@ -67,7 +67,7 @@ public final class FetchForwarder implements UpstreamFetchStream.Listener<FetchS
 
     private final ForwardingResources forwarding;
     private final PartitionRegistry partitions;
-    private final Principal principal;
+    private final RequestContext caller;
     private final StreamCallbacks stream;
 
     /// The subscriptions that are waiting for a leader.
@@ -85,11 +85,11 @@ public final class FetchForwarder implements UpstreamFetchStream.Listener<FetchS
     public FetchForwarder(
             ForwardingResources forwarding,
             PartitionRegistry partitions,
-            Principal principal,
+            RequestContext caller,
             StreamCallbacks stream) {
         this.forwarding = forwarding;
         this.partitions = partitions;
-        this.principal = principal;
+        this.caller = caller;
         this.stream = stream;
     }
 
@@ -281,7 +281,7 @@ public final class FetchForwarder implements UpstreamFetchStream.Listener<FetchS
         if (existing != null) {
             return existing;
         }
-        var opened = UpstreamFetchStream.open(forwarding, nodeId, principal, this).orElse(null);
+        var opened = UpstreamFetchStream.open(forwarding, nodeId, caller, this).orElse(null);
         if (opened != null) {
             upstreams.put(nodeId, opened);
         }

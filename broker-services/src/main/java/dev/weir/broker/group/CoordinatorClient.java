@@ -84,10 +84,7 @@ public record CoordinatorClient(GroupRouter router, PartitionRegistry partitions
                         partition -> {
                             var subject =
                                     new RetryingLeaderCall.Target(
-                                            caller.principal(),
-                                            partition,
-                                            errors(partition),
-                                            deadlineMs);
+                                            caller, partition, errors(partition), deadlineMs);
                             new RetryingLeaderCall<>(
                                             router.forwarding(),
                                             partitions,

@@ -6,10 +6,9 @@ import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.group.core.GroupSummary;
 import dev.weir.broker.limits.ApiLimits;
-import dev.weir.broker.routing.LogBoundsFetcher;
+import dev.weir.broker.routing.OffsetLookupService;
 import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.Authorizer.Operation;
-import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedPartition;
 import dev.weir.common.TopicIdPartition;
@@ -32,17 +31,18 @@ public final class GroupAdminService {
     private final RequestPartitionResolver router;
     private final RemoteCoordinatorClient remote;
     private final CoordinatorClient coordinatorClient;
-    private final LogBoundsFetcher bounds;
+    private final OffsetLookupService bounds;
 
     public GroupAdminService(
             GroupRouter groupRouter,
             RequestPartitionResolver router,
+            OffsetLookupService bounds,
             RemoteCoordinatorClient remote) {
         this.groupRouter = groupRouter;
         this.router = router;
         this.remote = remote;
         this.coordinatorClient = new CoordinatorClient(groupRouter, router.partitions());
-        this.bounds = new LogBoundsFetcher(groupRouter.forwarding(), router.partitions());
+        this.bounds = bounds;
     }
 
     /// Lists the groups that the caller may describe, sorted by name. A request forwarded by
@@ -58,7 +58,7 @@ public final class GroupAdminService {
                                 nodeId ->
                                         nodeId == localNodeId
                                                 ? listLocal()
-                                                : remote.list(nodeId, caller.principal()))
+                                                : remote.list(nodeId, caller))
                         .toList();
         return CompletableFuture.allOf(lists.toArray(CompletableFuture<?>[]::new))
                 .thenApply(
@@ -120,14 +120,14 @@ public final class GroupAdminService {
         // leaders.
         return caller.isForwarded()
                 ? description
-                : description.thenCompose(found -> withBounds(found, caller.principal()));
+                : description.thenCompose(found -> withBounds(found, caller));
     }
 
-    private CompletionStage<GroupDetails> withBounds(GroupDetails group, Principal principal) {
+    private CompletionStage<GroupDetails> withBounds(GroupDetails group, RequestContext caller) {
         var image = groupRouter.metadata().image();
         var partitions =
                 group.partitions().stream().flatMap(each -> each.id(image).stream()).toList();
-        return bounds.fetch(partitions, principal)
+        return bounds.bounds(partitions, caller)
                 .thenApply(knownBounds -> group.withBounds(image, knownBounds));
     }
 
@@ -175,8 +175,7 @@ public final class GroupAdminService {
 
     private TopicIdPartition partition(RequestedPartition key, RequestContext caller) {
         var topic = router.topic(key.topic(), caller, Operation.READ);
-        return new TopicIdPartition(
-                topic.topicId(), RequestPartitionResolver.partition(topic, key.number()));
+        return topic.partition(key.number());
     }
 
     private void validateAndAuthorize(String group, RequestContext caller, Operation operation) {

@@ -190,7 +190,7 @@ public final class GroupMembershipService {
         for (var each : requested) {
             try {
                 var topic = router.topic(each.partition().topic(), caller, Operation.READ);
-                int number = RequestPartitionResolver.partition(topic, each.partition().number());
+                int number = topic.partition(each.partition().number()).partition();
                 GroupApiErrors.requireMetadata(each.offset().metadata());
                 var partition = new TopicIdPartition(topic.topicId(), number);
                 offsets.put(partition, each.offset());

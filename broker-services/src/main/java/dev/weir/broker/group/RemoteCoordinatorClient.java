@@ -4,7 +4,7 @@ package dev.weir.broker.group;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupSummary;
 import dev.weir.broker.routing.RemoteQuery;
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 
 import java.util.List;
@@ -28,5 +28,5 @@ public interface RemoteCoordinatorClient {
     ///
     /// @return fails with an [ApiException][dev.weir.broker.error.ApiException] if the node does
     ///   not respond in time
-    CompletableFuture<List<GroupSummary>> list(int nodeId, Principal principal);
+    CompletableFuture<List<GroupSummary>> list(int nodeId, RequestContext caller);
 }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.produce;
 
-import dev.weir.broker.metrics.RequestMeters;
+import dev.weir.broker.limits.RequestResources;
 import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.metadata.image.TopicImage;
+import dev.weir.broker.security.ResolvedTopic;
 
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -14,16 +14,18 @@ public final class ProduceService {
 
     private final RequestPartitionResolver router;
     private final ForwardingEnvironment locator;
-    private final RequestMeters meters;
+    private final RequestResources resources;
     private final AtomicInteger keylessCounter = new AtomicInteger();
 
     /// @param router finds partitions on this node
     /// @param locator finds and connects to leaders on other nodes
     public ProduceService(
-            RequestPartitionResolver router, ForwardingEnvironment locator, RequestMeters meters) {
+            RequestPartitionResolver router,
+            ForwardingEnvironment locator,
+            RequestResources resources) {
         this.router = router;
         this.locator = locator;
-        this.meters = meters;
+        this.resources = resources;
     }
 
     /// Opens a session that forwards batches to their leaders. A request that was itself forwarded
@@ -34,23 +36,23 @@ public final class ProduceService {
                 caller.isForwarded()
                         ? null
                         : new ProduceForwarder(locator, router.partitions(), caller);
-        return new ProduceSession(router, meters, caller, forwarder);
+        return new ProduceSession(router, resources.meters(caller), caller, forwarder);
     }
 
     /// Opens a session for a client that routes to the leaders itself. A batch for a partition that
     /// this node does not lead is rejected with an error that names the leader.
     public ProduceSession openLeaderOnlySession(RequestContext caller) {
-        return new ProduceSession(router, meters, caller, null);
+        return new ProduceSession(router, resources.meters(caller), caller, null);
     }
 
     /// Chooses the partition for all keyless records of one request. It rotates between requests
     /// and prefers partitions that this node leads.
-    public int keylessPartition(TopicImage topic) {
-        int count = topic.partitions().size();
+    public int keylessPartition(ResolvedTopic topic) {
+        int count = topic.partitionCount();
         int first = Math.floorMod(keylessCounter.getAndIncrement(), count);
         for (int step = 0; step < count; step++) {
             int partition = (first + step) % count;
-            if (router.isLeader(topic, partition)) {
+            if (router.isLeader(topic.partition(partition))) {
                 return partition;
             }
         }

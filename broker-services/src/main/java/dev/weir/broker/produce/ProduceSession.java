@@ -10,8 +10,8 @@ import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
+import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.image.TopicImage;
 import dev.weir.replica.Partition;
 import dev.weir.replica.ProduceListener;
 import dev.weir.replica.ProduceParams;
@@ -65,10 +65,15 @@ public final class ProduceSession implements AutoCloseable {
         }
     }
 
+    /// Returns the meters that count this session's requests.
+    public RequestMeters meters() {
+        return meters;
+    }
+
     /// Resolves a topic and checks that the caller may write to it.
     ///
     /// @throws ApiException see [dev.weir.broker.security.AccessControl#resolveTopic]
-    public TopicImage topic(RequestedTopic key) {
+    public ResolvedTopic topic(RequestedTopic key) {
         return router.topic(key, caller, Operation.WRITE);
     }
 
@@ -76,9 +81,9 @@ public final class ProduceSession implements AutoCloseable {
     /// follower passes this check, and rejects the batch when it is appended.
     ///
     /// @throws ApiException `NOT_LEADER`, `FENCED_LEADER_EPOCH` or `NO_LEADER` if it has none
-    public void requireLeader(TopicImage topic, int partition, Options options) {
+    public void requireLeader(ResolvedTopic topic, int partition, Options options) {
         if (forwarder(options) == null) {
-            var _ = router.replica(topic, partition, options.leaderEpoch);
+            var _ = router.replica(topic.partition(partition), options.leaderEpoch);
         }
     }
 
@@ -88,24 +93,22 @@ public final class ProduceSession implements AutoCloseable {
     ///   are written in place
     /// @param listener receives the outcome, including every failure
     public void append(
-            TopicImage topic,
+            ResolvedTopic topic,
             int partition,
             ByteBuffer batch,
             Options options,
             ProduceBatchListener listener) {
         try {
-            var id =
-                    new TopicIdPartition(
-                            topic.topicId(), RequestPartitionResolver.partition(topic, partition));
+            var id = topic.partition(partition);
             var forward = forwarder(options);
             var local = new LocalBatch(forward, topic.name(), id, options, batch, listener);
             if (forward == null) {
-                var replica = router.replica(topic, partition, options.leaderEpoch);
+                var replica = router.replica(id, options.leaderEpoch);
                 local.produce(replica, options.leaderEpoch);
                 return;
             }
-            var replica = router.leadingReplica(topic, id).orElse(null);
-            int epoch = topic.partitions().get(partition).leaderEpoch();
+            int epoch = router.localLeaderEpoch(id);
+            var replica = epoch < 0 ? null : router.partitions().find(id).orElse(null);
             // A replica that has not applied its leadership yet could reject this batch and accept
             // the next, which would reorder them.
             if (replica != null && replica.isLeaderInEpoch(epoch) && forward.tryLocal(id, epoch)) {

@@ -7,7 +7,7 @@ import dev.weir.api.v1.ProduceRequest;
 import dev.weir.api.v1.ProduceResponse;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.broker.net.ApiErrorMapper;
-import dev.weir.broker.net.ForwardingHeaders;
+import dev.weir.broker.net.ContextHeader;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.mailbox.StreamTimer;
@@ -48,7 +48,7 @@ final class GrpcUpstreamProduceStream
         var upstream = new GrpcUpstreamProduceStream(nodeId, listener);
         var stub =
                 ProduceServiceGrpc.newStub(channel)
-                        .withInterceptors(ForwardingHeaders.interceptor(caller.principal()));
+                        .withInterceptors(ContextHeader.interceptor(caller));
         var bounded =
                 caller.deadlineMs() == RequestContext.NO_DEADLINE
                         ? stub

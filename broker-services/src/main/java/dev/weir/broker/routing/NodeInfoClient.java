@@ -4,8 +4,8 @@ package dev.weir.broker.routing;
 import dev.weir.api.v1.GetServerInfoRequest;
 import dev.weir.api.v1.GetServerInfoResponse;
 import dev.weir.api.v1.MetadataServiceGrpc;
-import dev.weir.broker.net.ForwardingHeaders;
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.net.ContextHeader;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
@@ -60,19 +60,24 @@ public final class NodeInfoClient {
         var _ = forwarding.timers().schedule(INITIAL_DELAY_MS, this::compareClocks);
     }
 
+    /// Returns the context in which this node acts for itself.
+    public RequestContext self() {
+        return RequestContext.ofNode(forwarding.nodeId());
+    }
+
     private void compareClocks() {
         var _ = forwarding.timers().schedule(PERIOD_MS, this::compareClocks);
-        var _ = query(Principal.ANONYMOUS);
+        var _ = query(self());
     }
 
     /// Requests server information from all other unfenced nodes.
     ///
     /// @return the responses by node id, omitting nodes that did not respond in time
-    public CompletableFuture<Map<Integer, NodeResponse>> query(Principal principal) {
+    public CompletableFuture<Map<Integer, NodeResponse>> query(RequestContext caller) {
         var pending = new TreeMap<Integer, CompletableFuture<Optional<NodeResponse>>>();
         for (var broker : image.get().brokers().all()) {
             if (!broker.isFenced() && broker.nodeId() != forwarding.nodeId()) {
-                pending.put(broker.nodeId(), query(broker, principal));
+                pending.put(broker.nodeId(), query(broker, caller));
             }
         }
         return CompletableFuture.allOf(pending.values().toArray(CompletableFuture<?>[]::new))
@@ -88,11 +93,11 @@ public final class NodeInfoClient {
     }
 
     private CompletableFuture<Optional<NodeResponse>> query(
-            BrokerState broker, Principal principal) {
+            BrokerState broker, RequestContext caller) {
         var sentMs = StreamTimer.nowMs();
         return query(
                 broker.nodeId(),
-                principal,
+                caller,
                 (node, response) ->
                         MetadataServiceGrpc.newStub(node)
                                 .getServerInfo(GetServerInfoRequest.getDefaultInstance(), response),
@@ -110,7 +115,7 @@ public final class NodeInfoClient {
     /// @param mapper converts the response
     /// @return empty if the call fails or the node does not respond within two seconds
     public <Q, A> CompletableFuture<Optional<A>> query(
-            int nodeId, Principal principal, RemoteQuery<Q> remoteQuery, Function<Q, A> mapper) {
+            int nodeId, RequestContext caller, RemoteQuery<Q> remoteQuery, Function<Q, A> mapper) {
         var observer = new ResponseObserver<Q, A>(mapper, new CompletableFuture<>());
         var channel = forwarding.peers().channelTo(nodeId);
         if (channel.isEmpty()) {
@@ -119,7 +124,7 @@ public final class NodeInfoClient {
             var node =
                     ClientInterceptors.intercept(
                             channel.get(),
-                            ForwardingHeaders.interceptor(principal),
+                            ContextHeader.interceptor(caller),
                             new TimeoutInterceptor());
             // Use the root context, so that cancellation of the current thread's call does not
             // cancel this one.

@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.routing;
 
-import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.error.MessageSanitizer;
 import dev.weir.broker.error.PartitionErrors;
 import dev.weir.broker.error.TopicErrors;
 import dev.weir.broker.routing.core.Leadership;
@@ -12,10 +9,10 @@ import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
+import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.Partition;
 import dev.weir.replica.core.NotLeaderHint;
@@ -38,7 +35,7 @@ public final class RequestPartitionResolver {
     private final PartitionRegistry partitions;
     private final AccessControl access;
 
-    /// Creates a router.
+    /// Creates a resolver.
     ///
     /// @param nodeId the id of this node
     /// @param image supplies the latest metadata image
@@ -62,45 +59,28 @@ public final class RequestPartitionResolver {
     /// Returns the topic for `key` if the caller is authorized to perform `operation` on it.
     ///
     /// @throws ApiException see [AccessControl#resolveTopic]
-    public TopicImage topic(RequestedTopic key, RequestContext caller, Operation operation) {
-        return access.resolveTopic(image.get(), key, caller, operation);
-    }
-
-    /// Checks that the topic has the given partition, and returns its number.
-    ///
-    /// @throws ApiException `INVALID_REQUEST` if the number is negative,
-    ///   `UNKNOWN_TOPIC_OR_PARTITION` if it is too large
-    public static int partition(TopicImage topic, int partition) {
-        if (partition < 0) {
-            throw new ApiException(
-                    ApiError.badField("partition", "must be 0 or more, not " + partition));
-        }
-        if (partition >= topic.partitions().size()) {
-            throw new ApiException(
-                    ApiError.of(
-                            ErrorReason.UNKNOWN_TOPIC_OR_PARTITION,
-                            "topic "
-                                    + MessageSanitizer.quote(topic.name())
-                                    + " has no partition "
-                                    + partition
-                                    + "; it has 0 to "
-                                    + (topic.partitions().size() - 1)));
-        }
-        return partition;
+    public ResolvedTopic topic(RequestedTopic key, RequestContext caller, Operation operation) {
+        return ResolvedTopic.of(access.resolveTopic(image.get(), key, caller, operation));
     }
 
     /// Returns this node's replica of an existing partition.
     ///
     /// @param requestEpoch the leader epoch in the request, used only to build the error: a stale
     ///   epoch turns `NOT_LEADER` into `FENCED_LEADER_EPOCH`
-    /// @throws ApiException `NOT_LEADER` or `NO_LEADER` if this node has no replica
-    public Partition replica(TopicImage topic, int partition, OptionalInt requestEpoch) {
-        var replica = partitions.find(new TopicIdPartition(topic.topicId(), partition));
+    /// @throws ApiException `NOT_LEADER` or `NO_LEADER` if this node has no replica,
+    ///   `UNKNOWN_TOPIC_ID` if the topic has been deleted since it was resolved
+    public Partition replica(TopicIdPartition id, OptionalInt requestEpoch) {
+        var topic =
+                image.get()
+                        .topics()
+                        .topic(id.topicId())
+                        .orElseThrow(() -> new ApiException(TopicErrors.unknown(id.topicId())));
+        var replica = partitions.find(id);
         if (replica.isPresent()) {
             return replica.get();
         }
-        var state = topic.partitions().get(partition);
-        var errors = new PartitionErrors(topic.name(), partition, requestEpoch);
+        var state = topic.partitions().get(id.partition());
+        var errors = new PartitionErrors(topic.name(), id.partition(), requestEpoch);
         int leader = state.leader().orElse(PartitionAssignment.NO_LEADER);
         // If the metadata names this node as the leader, the log is still being opened.
         boolean hasNoLeader = leader == PartitionAssignment.NO_LEADER || leader == nodeId;
@@ -108,19 +88,6 @@ public final class RequestPartitionResolver {
                 hasNoLeader
                         ? errors.noLeader()
                         : errors.notLeader(new NotLeaderHint(leader, state.leaderEpoch())));
-    }
-
-    /// Returns this node's replica of a partition that was resolved earlier.
-    ///
-    /// @throws ApiException `NOT_LEADER` or `NO_LEADER` if this node has no replica,
-    ///   `UNKNOWN_TOPIC_ID` if the topic has since been deleted
-    public Partition replica(TopicIdPartition id, OptionalInt requestEpoch) {
-        var topic =
-                image.get()
-                        .topics()
-                        .topic(id.topicId())
-                        .orElseThrow(() -> new ApiException(TopicErrors.unknown(id.topicId())));
-        return replica(topic, id.partition(), requestEpoch);
     }
 
     /// Returns the node that serves the partition according to the latest metadata. For a
@@ -148,11 +115,12 @@ public final class RequestPartitionResolver {
                 : state.replicas().equals(List.of(nodeId)) || state.isr().equals(List.of(nodeId));
     }
 
-    /// Returns the local replica if this node serves the partition, as defined by [#leader].
-    public Optional<Partition> leadingReplica(TopicImage topic, TopicIdPartition id) {
-        return isServedLocally(topic.partitions().get(id.partition()))
-                ? partitions.find(id)
-                : Optional.empty();
+    /// Returns the leader epoch in which this node serves the partition, as defined by [#leader],
+    /// or -1 if it does not.
+    public int localLeaderEpoch(TopicIdPartition id) {
+        return leader(id) instanceof Leadership.Leader(int leader, int epoch) && leader == nodeId
+                ? epoch
+                : -1;
     }
 
     /// Returns an in-sync follower in the consumer's rack (KIP-392), or empty if this node should
@@ -166,10 +134,7 @@ public final class RequestPartitionResolver {
     }
 
     /// Returns whether this node's replica is currently the leader.
-    public boolean isLeader(TopicImage topic, int partition) {
-        return partitions
-                .find(new TopicIdPartition(topic.topicId(), partition))
-                .filter(Partition::isLeader)
-                .isPresent();
+    public boolean isLeader(TopicIdPartition id) {
+        return partitions.find(id).filter(Partition::isLeader).isPresent();
     }
 }

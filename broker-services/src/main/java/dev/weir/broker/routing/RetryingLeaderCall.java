@@ -6,10 +6,10 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.PartitionErrors;
 import dev.weir.broker.error.TopicErrors;
 import dev.weir.broker.net.ApiErrorMapper;
-import dev.weir.broker.net.ForwardingHeaders;
+import dev.weir.broker.net.ContextHeader;
 import dev.weir.broker.routing.core.LeaderRetryPolicy;
 import dev.weir.broker.routing.core.LeaderRetryPolicy.Step;
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.SerialExecutor;
 import dev.weir.mailbox.StreamTimer;
@@ -78,7 +78,7 @@ public final class RetryingLeaderCall<A> {
     /// @param errors builds the errors for this partition
     /// @param deadlineMs the deadline, in monotonic milliseconds
     public record Target(
-            Principal principal,
+            RequestContext caller,
             TopicIdPartition partition,
             PartitionErrors errors,
             long deadlineMs) {}
@@ -177,7 +177,7 @@ public final class RetryingLeaderCall<A> {
         var leader =
                 ClientInterceptors.intercept(
                         channel,
-                        ForwardingHeaders.interceptor(target.principal),
+                        ContextHeader.interceptor(target.caller),
                         new DeadlineInterceptor(target.deadlineMs));
         var observer = new ResponseObserver();
         activeCall = observer;

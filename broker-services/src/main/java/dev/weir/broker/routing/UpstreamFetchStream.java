@@ -9,10 +9,11 @@ import dev.weir.api.v1.Unsubscribe;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.net.ApiErrorMapper;
-import dev.weir.broker.net.ForwardingHeaders;
+import dev.weir.broker.net.ContextHeader;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.net.WritableBytes;
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.routing.wire.StartPositionProtos;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.client.net.SingleCopyMarshaller;
 import dev.weir.common.TopicIdPartition;
 
@@ -113,7 +114,10 @@ public final class UpstreamFetchStream<R>
     ///
     /// @return empty if the node's address is unknown
     public static <R> Optional<UpstreamFetchStream<R>> open(
-            ForwardingResources forwarding, int nodeId, Principal principal, Listener<R> listener) {
+            ForwardingResources forwarding,
+            int nodeId,
+            RequestContext caller,
+            Listener<R> listener) {
         return forwarding
                 .peers()
                 .channelTo(nodeId)
@@ -122,14 +126,13 @@ public final class UpstreamFetchStream<R>
                             var upstream =
                                     new UpstreamFetchStream<R>(
                                             nodeId, listener, forwarding.fetchMemory());
-                            upstream.start(channel, principal);
+                            upstream.start(channel, caller);
                             return upstream;
                         });
     }
 
-    private void start(Channel channel, Principal principal) {
-        var intercepted =
-                ClientInterceptors.intercept(channel, ForwardingHeaders.interceptor(principal));
+    private void start(Channel channel, RequestContext caller) {
+        var intercepted = ClientInterceptors.intercept(channel, ContextHeader.interceptor(caller));
         // Use the root context, so that cancellation of the current thread's call does not cancel
         // this one.
         Context.ROOT.run(

@@ -56,7 +56,8 @@ public final class AccessControl {
     /// Returns whether the caller may perform `operation` on `resource`. Used to report authorized
     /// operations.
     public boolean allows(RequestContext caller, Operation operation, Resource resource) {
-        return authorizer.allows(caller.principal(), new Action(operation, resource));
+        return caller.principal() instanceof Principal.Node
+                || authorizer.allows(caller, new Action(operation, resource));
     }
 
     /// Returns whether the caller may describe the topic.

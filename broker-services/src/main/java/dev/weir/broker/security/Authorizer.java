@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security;
 
-/// Decides whether a principal may perform an operation on a resource. Every service call consults
-/// it at least once, before accessing anything that the response could disclose.
+/// Decides whether a user may perform an operation on a resource. Every service call consults it at
+/// least once, before accessing anything that the response could disclose.
 ///
 /// Implementations must be thread-safe and must not block, because they are also called on network
 /// threads.
@@ -11,8 +11,9 @@ public interface Authorizer {
     /// Allows everything.
     Authorizer ALLOW_ALL = (_, _) -> true;
 
-    /// Returns whether `principal` may perform `action`.
-    boolean allows(Principal principal, Action action);
+    /// Returns whether the caller may perform `action`. The caller's principal, host and protocol
+    /// are the same on every node that a request passes through. Not called for a [Principal.Node].
+    boolean allows(RequestContext caller, Action action);
 
     /// An operation on a resource.
     record Action(Operation operation, Resource resource) {}

@@ -1,11 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security;
 
-/// The identity of the client that makes a request.
-///
-/// @param name the name provided by the authentication mechanism
-public record Principal(String name) {
+/// The identity for which a request is authorized: a user, or a node of the cluster. A user cannot
+/// impersonate a node by choosing a name.
+public sealed interface Principal {
 
     /// The principal of all clients when no authentication is configured.
-    public static final Principal ANONYMOUS = new Principal("anonymous");
+    Principal ANONYMOUS = new User("anonymous");
+
+    /// Returns the name that logs, errors and the metadata history show.
+    String name();
+
+    /// A person or an application.
+    ///
+    /// @param name the name provided by the authentication mechanism
+    record User(String name) implements Principal {}
+
+    /// A node that acts for itself, for example to repair a replica. It may perform every
+    /// operation.
+    record Node(int nodeId) implements Principal {
+        @Override
+        public String name() {
+            return "node-" + nodeId;
+        }
+    }
 }

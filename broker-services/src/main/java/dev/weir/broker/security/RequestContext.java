@@ -1,27 +1,75 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security;
 
+import org.jspecify.annotations.Nullable;
+
+import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 
-/// The identity, address and deadline of the client that makes a request. A protocol adapter
-/// creates one for each call or stream and passes it to the services.
+/// The identity, address, protocol and deadline of the caller of a request. A protocol adapter
+/// creates one for each call or stream and passes it to the services. It accompanies the request to
+/// other nodes, so every node authorizes the original caller. Immutable.
 ///
-/// @param protocol the protocol's name, for logging
-/// @param address the remote address of the connection
+/// @param protocol the protocol in which the caller made the request, such as `grpc`
+/// @param address the caller's address, also if the request was forwarded; [#NO_ADDRESS] if it has
+///   none
 /// @param deadlineMs the caller's deadline in monotonic milliseconds, or [#NO_DEADLINE]
-/// @param isForwarded whether another node forwarded the request for its client; such a request is
-///   never forwarded again
+/// @param source how the request reached this node's services
 public record RequestContext(
         Principal principal,
         String protocol,
-        SocketAddress address,
+        InetSocketAddress address,
         long deadlineMs,
-        boolean isForwarded) {
+        Source source) {
+
+    /// The `address` of a caller that is not connected over IP.
+    public static final InetSocketAddress NO_ADDRESS = InetSocketAddress.createUnresolved("", 0);
 
     /// The `deadlineMs` of a request without a deadline.
     public static final long NO_DEADLINE = Long.MAX_VALUE;
 
     private static final long RESPONSE_MARGIN_MS = 1_000;
+
+    /// The ways in which a request reaches a node's services. The source selects the memory budgets
+    /// and meters, and determines whether the request may be forwarded.
+    public enum Source {
+        /// The client sent the request to this node.
+        CLIENT,
+        /// This node made the request, for itself or as part of a client's call.
+        THIS_NODE,
+        /// Another node sent the request, for itself or for a client.
+        OTHER_NODE
+    }
+
+    /// Returns the context of a request without a deadline that arrived on a connection.
+    public static RequestContext ofConnection(
+            Principal principal, String protocol, @Nullable SocketAddress remote, Source source) {
+        var address = remote instanceof InetSocketAddress ip ? ip : NO_ADDRESS;
+        return new RequestContext(principal, protocol, address, NO_DEADLINE, source);
+    }
+
+    /// Returns the context in which the node `nodeId` acts for itself, without a deadline.
+    public static RequestContext ofNode(int nodeId) {
+        return ofConnection(new Principal.Node(nodeId), "internal", null, Source.THIS_NODE);
+    }
+
+    /// Returns the caller's IP address as text, or an empty string if it has none.
+    public String host() {
+        var ip = address.getAddress();
+        if (ip == null) {
+            return "";
+        }
+        // The zone of a link-local IPv6 address means nothing on other nodes.
+        var text = ip.getHostAddress();
+        int zone = text.indexOf('%');
+        return zone < 0 ? text : text.substring(0, zone);
+    }
+
+    /// Returns whether another node sent the request. Such a request is never forwarded again, so
+    /// two nodes that each consider the other the leader cannot pass it back and forth.
+    public boolean isForwarded() {
+        return source == Source.OTHER_NODE;
+    }
 
     /// Returns the timeout for work on this request: the time until the caller's deadline less a
     /// margin, capped at `maxMs`. Returns `maxMs` if there is no deadline.
@@ -44,6 +92,18 @@ public record RequestContext(
     /// Returns a copy whose deadline is no later than `endMs`, in monotonic milliseconds.
     public RequestContext withDeadline(long endMs) {
         return new RequestContext(
-                principal, protocol, address, Math.min(deadlineMs, endMs), isForwarded);
+                principal, protocol, address, Math.min(deadlineMs, endMs), source);
+    }
+
+    /// Returns a copy whose deadline is [#timeoutMs] after `nowMs`, for a part of the request whose
+    /// failure must still reach the caller.
+    public RequestContext withTimeout(long nowMs, long maxMs) {
+        return withDeadline(nowMs + timeoutMs(nowMs, maxMs));
+    }
+
+    /// Returns a copy without a deadline, for work that must finish even after the caller's call
+    /// has ended.
+    public RequestContext withoutDeadline() {
+        return new RequestContext(principal, protocol, address, NO_DEADLINE, source);
     }
 }

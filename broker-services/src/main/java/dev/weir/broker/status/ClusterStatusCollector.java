@@ -2,8 +2,8 @@
 package dev.weir.broker.status;
 
 import dev.weir.broker.metadata.MetadataSource;
-import dev.weir.broker.routing.LogBoundsFetcher;
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.routing.OffsetLookupService;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.status.core.ClusterStatus;
 import dev.weir.broker.status.core.GroupLag.RecordPosition;
 import dev.weir.broker.status.core.LagTrend;
@@ -55,7 +55,7 @@ public final class ClusterStatusCollector {
     private final LocalNodeReporter localReporter;
     private final PeerReportClient peers;
     private final MetadataSource metadata;
-    private final LogBoundsFetcher bounds;
+    private final OffsetLookupService bounds;
     private final StreamTimer timers;
 
     // Guarded by this.
@@ -75,7 +75,7 @@ public final class ClusterStatusCollector {
             LocalNodeReporter localReporter,
             PeerReportClient peers,
             MetadataSource metadata,
-            LogBoundsFetcher bounds,
+            OffsetLookupService bounds,
             StreamTimer timers) {
         this.localReporter = localReporter;
         this.peers = peers;
@@ -290,7 +290,7 @@ public final class ClusterStatusCollector {
                         .limit(MAX_LOGS_TO_OPEN)
                         .toList();
         if (!missing.isEmpty()) {
-            var _ = bounds.fetch(missing, Principal.ANONYMOUS);
+            var _ = bounds.bounds(missing, RequestContext.ofNode(localReporter.nodeId()));
         }
     }
 }

@@ -7,7 +7,7 @@ import dev.weir.api.v1.GetServerInfoRequest;
 import dev.weir.api.v1.GetServerInfoResponse;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.broker.limits.FetchMemoryLimiter;
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.image.ClusterImage;
@@ -60,7 +60,7 @@ class NodeInfoClientTest {
                             1, null, _ -> Optional.of(channel), null, new FetchMemoryLimiter(1));
             var responses =
                     new NodeInfoClient(forwarding, NodeInfoClientTest::image, clock)
-                            .query(Principal.ANONYMOUS)
+                            .query(RequestContext.ofNode(1))
                             .get(20, TimeUnit.SECONDS);
             assertThat(responses).containsOnlyKeys(OTHER);
         } finally {

@@ -4,9 +4,9 @@ package dev.weir.broker.grpc.admin;
 import dev.weir.broker.admin.EffectiveConfigs;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.limits.OpenStreamRegistry;
+import dev.weir.broker.limits.RequestResources;
 import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.metadata.MetadataSource;
-import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.replica.storage.PartitionRegistry;
 
@@ -31,19 +31,4 @@ public record AdminGrpcDependencies(
         Executor pool,
         Executor watchers,
         OpenStreamRegistry streams,
-        RequestMeters meters) {
-
-    public AdminGrpcDependencies withMeters(RequestMeters otherMeters) {
-        return new AdminGrpcDependencies(
-                metadata,
-                partitions,
-                assignedOffset,
-                access,
-                configs,
-                limits,
-                pool,
-                watchers,
-                streams,
-                otherMeters);
-    }
-}
+        RequestResources resources) {}

@@ -103,7 +103,7 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
         this.context = context;
         this.topics = topics;
         this.adminServices = adminServices;
-        this.calls = new UnaryCallExecutor("admin", context.pool(), context.meters());
+        this.calls = new UnaryCallExecutor("admin", context.pool(), context.resources());
     }
 
     @Override
@@ -229,7 +229,11 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                                                 DeleteRecordsResponse.newBuilder()
                                                         .addAllPartitions(
                                                                 outcomes.stream()
-                                                                        .map(this::toMessage)
+                                                                        .map(
+                                                                                each ->
+                                                                                        toMessage(
+                                                                                                each,
+                                                                                                caller))
                                                                         .toList())
                                                         .build()));
     }
@@ -260,7 +264,7 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
         };
     }
 
-    private DeletedRecords toMessage(DeleteRecordsOutcome outcome) {
+    private DeletedRecords toMessage(DeleteRecordsOutcome outcome, RequestContext caller) {
         var deleted =
                 DeletedRecords.newBuilder()
                         .setTopic(outcome.topic())
@@ -269,7 +273,7 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
             case DeleteRecordsOutcome.Deleted(_, _, long logStartOffset) ->
                     deleted.setLogStartOffset(logStartOffset);
             case DeleteRecordsOutcome.Rejected(_, _, var error) -> {
-                context.meters().rejected("admin", error.reason().name());
+                context.resources().meters(caller).rejected("admin", error.reason().name());
                 deleted.setError(ApiErrorMapper.toStatus(error));
             }
         }

@@ -2,8 +2,8 @@
 package dev.weir.broker.grpc.admin;
 
 import dev.weir.broker.group.GroupRouter;
-import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.routing.ForwardingResources;
+import dev.weir.broker.routing.OffsetLookupService;
 import dev.weir.broker.routing.RequestPartitionResolver;
 
 import java.util.function.LongSupplier;
@@ -23,18 +23,7 @@ public record ExplainDependencies(
         AdminGrpcDependencies metadata,
         RequestPartitionResolver router,
         ForwardingResources forwarding,
+        OffsetLookupService offsets,
         GroupRouter groups,
         LongSupplier oldestFlushMs,
-        Supplier<String> clockWarning) {
-
-    public ExplainDependencies withMeters(RequestMeters meters) {
-        return new ExplainDependencies(
-                nodeId,
-                metadata.withMeters(meters),
-                router,
-                forwarding,
-                groups,
-                oldestFlushMs,
-                clockWarning);
-    }
-}
+        Supplier<String> clockWarning) {}

@@ -14,6 +14,7 @@ import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.error.Failures;
 import dev.weir.broker.error.PartitionErrors;
 import dev.weir.broker.error.TopicErrors;
 import dev.weir.broker.explain.core.LeaderReport;
@@ -22,7 +23,6 @@ import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.health.core.ClusterHealth;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.routing.LeaderQuery;
-import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.routing.RetryingLeaderCall;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
@@ -74,7 +74,7 @@ public final class ExplainGrpcHandler extends ExplainServiceGrpc.ExplainServiceI
         this.groups = new GroupExplainer(context, messages);
         this.calls =
                 new UnaryCallExecutor(
-                        "explain", context.metadata().pool(), context.metadata().meters());
+                        "explain", context.metadata().pool(), context.metadata().resources());
     }
 
     @Override
@@ -173,15 +173,19 @@ public final class ExplainGrpcHandler extends ExplainServiceGrpc.ExplainServiceI
     private <A> CompletionStage<A> explain(
             RequestContext caller, TopicRef ref, int partition, Explainer<A> explainer) {
         var topic = context.router().topic(TopicRefs.key(ref), caller, Operation.DESCRIBE);
-        var id =
-                new TopicIdPartition(
-                        topic.topicId(), RequestPartitionResolver.partition(topic, partition));
+        var id = topic.partition(partition);
         var errors = new PartitionErrors(topic.name(), partition, OptionalInt.empty());
         if (caller.isForwarded()) {
             return explainLocally(
                     context.router().replica(id, OptionalInt.empty()), errors, explainer);
         }
-        if (topic.partitions().get(partition).leader().isEmpty()) {
+        if (context.metadata()
+                .metadata()
+                .image()
+                .topics()
+                .partition(id)
+                .filter(state -> state.leader().isEmpty())
+                .isPresent()) {
             var noLeader = new LeaderReport.Unavailable("the partition has no leader");
             return CompletableFuture.completedStage(
                     explainer.explainWithoutLeader(facts(id, noLeader)));
@@ -192,8 +196,7 @@ public final class ExplainGrpcHandler extends ExplainServiceGrpc.ExplainServiceI
         new RetryingLeaderCall<>(
                         context.forwarding(),
                         context.router().partitions(),
-                        new RetryingLeaderCall.Target(
-                                caller.principal(), id, errors, nowMs + waitMs),
+                        new RetryingLeaderCall.Target(caller, id, errors, nowMs + waitMs),
                         new LeaderQuery<>(
                                 (replica, onRejected) ->
                                         relayResult(
@@ -221,8 +224,7 @@ public final class ExplainGrpcHandler extends ExplainServiceGrpc.ExplainServiceI
                         (response, failure) -> {
                             if (failure == null) {
                                 result.complete(response);
-                            } else if (UnaryCallExecutor.unwrap(failure)
-                                    instanceof ApiException rejection) {
+                            } else if (Failures.unwrap(failure) instanceof ApiException rejection) {
                                 onRejected.accept(rejection.error());
                             } else {
                                 result.completeExceptionally(failure);
@@ -287,7 +289,7 @@ public final class ExplainGrpcHandler extends ExplainServiceGrpc.ExplainServiceI
 
     /// Describes why a leader or coordinator gave no report. Rethrows unexpected exceptions.
     static String describeFailure(Throwable failure) {
-        return switch (UnaryCallExecutor.unwrap(failure)) {
+        return switch (Failures.unwrap(failure)) {
             case TimeoutException _ -> "the request timed out";
             case RejectedExecutionException _ -> "the request queue is full";
             case ApiException rejection when rejection.error().reason() == ErrorReason.NO_LEADER ->

@@ -6,6 +6,7 @@ import dev.weir.api.v1.ExplainGroupResponse;
 import dev.weir.api.v1.ExplainServiceGrpc;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.error.Failures;
 import dev.weir.broker.explain.core.EffectiveSetting;
 import dev.weir.broker.explain.core.GroupFacts;
 import dev.weir.broker.explain.core.GroupFindings;
@@ -14,11 +15,9 @@ import dev.weir.broker.group.OffsetsTopic;
 import dev.weir.broker.group.core.CoordinatorTimestamp;
 import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.group.core.GroupSnapshot;
-import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.grpc.group.GroupMembershipMessages;
-import dev.weir.broker.routing.LogBoundsFetcher;
+import dev.weir.broker.routing.OffsetLookupService;
 import dev.weir.broker.security.Authorizer.Operation;
-import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.config.ConfigKeys;
@@ -37,13 +36,13 @@ final class GroupExplainer {
     private final ExplainDependencies context;
     private final ExplainMessages messages;
     private final CoordinatorClient calls;
-    private final LogBoundsFetcher bounds;
+    private final OffsetLookupService bounds;
 
     GroupExplainer(ExplainDependencies context, ExplainMessages messages) {
         this.context = context;
         this.messages = messages;
         this.calls = new CoordinatorClient(context.groups(), context.router().partitions());
-        this.bounds = new LogBoundsFetcher(context.forwarding(), context.router().partitions());
+        this.bounds = context.offsets();
     }
 
     CompletionStage<ExplainGroupResponse> explain(
@@ -61,10 +60,7 @@ final class GroupExplainer {
                         new CoordinatorClient.Request<>(
                                 group,
                                 GroupEvent.DescribeGroup::new,
-                                effect ->
-                                        evaluate(
-                                                CoordinatorClient.snapshotOf(effect),
-                                                caller.principal()),
+                                effect -> evaluate(CoordinatorClient.snapshotOf(effect), caller),
                                 (node, observer) ->
                                         ExplainServiceGrpc.newStub(node)
                                                 .explainGroup(request, observer)),
@@ -94,7 +90,7 @@ final class GroupExplainer {
 
     /// Builds the response after the request to the coordinator has failed.
     private ExplainGroupResponse explainWithoutCoordinator(String group, Throwable failure) {
-        if (UnaryCallExecutor.unwrap(failure) instanceof ApiException rejection
+        if (Failures.unwrap(failure) instanceof ApiException rejection
                 && rejection.error().reason() == ErrorReason.UNKNOWN_GROUP) {
             return explainUnknownGroup(group);
         }
@@ -109,12 +105,12 @@ final class GroupExplainer {
 
     /// Evaluates the group on the pool, to keep the coordinator's thread free for other groups.
     private CompletionStage<ExplainGroupResponse> evaluate(
-            GroupSnapshot group, Principal principal) {
+            GroupSnapshot group, RequestContext caller) {
         var now = new CoordinatorTimestamp(StreamTimer.nowMs(), System.currentTimeMillis());
         var image = image();
         var partitions = List.copyOf(group.partitions());
         return CompletableFuture.completedFuture(partitions)
-                .thenComposeAsync(ids -> bounds.fetch(ids, principal), context.metadata().pool())
+                .thenComposeAsync(ids -> bounds.bounds(ids, caller), context.metadata().pool())
                 .thenApply(
                         boundsById ->
                                 messages.group(

@@ -33,7 +33,6 @@ import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.routing.NodeInfoClient;
 import dev.weir.broker.security.Authorizer.Operation;
-import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.common.TopicNameValidator;
@@ -89,7 +88,7 @@ public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServi
         this.quorum =
                 new QuorumProgressService(
                         context.metadata(), context.access(), new QuorumStatusClient(nodeClient));
-        this.calls = new UnaryCallExecutor("metadata", context.pool(), context.meters());
+        this.calls = new UnaryCallExecutor("metadata", context.pool(), context.resources());
     }
 
     @Override
@@ -189,11 +188,11 @@ public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServi
     }
 
     private CompletableFuture<Optional<List<ReplicaDiskUsageService.ReplicaUsage>>>
-            queryReplicaUsage(int nodeId, UUID topicId, Principal principal) {
+            queryReplicaUsage(int nodeId, UUID topicId, RequestContext caller) {
         var request = DescribeReplicasRequest.newBuilder().setTopic(TopicRefs.ref(topicId)).build();
         return nodeClient.query(
                 nodeId,
-                principal,
+                caller,
                 (node, responseObserver) ->
                         MetadataServiceGrpc.newStub(node)
                                 .describeReplicas(request, responseObserver),
@@ -231,7 +230,7 @@ public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServi
                                     image ->
                                             request.getIncludeNodeInfo()
                                                     ? nodeClient
-                                                            .query(caller.principal())
+                                                            .query(caller)
                                                             .thenApply(
                                                                     responses ->
                                                                             cluster(
@@ -364,7 +363,7 @@ public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServi
                                 .withViolation("watches", "at most " + MAX_WATCHES + " per node"));
             }
         } catch (ApiException e) {
-            calls.reject(responseObserver, e.error());
+            calls.fail(responseObserver, CallerInterceptor.caller(), e);
             return;
         }
         var after =

@@ -5,7 +5,9 @@ import dev.weir.api.v1.WatchMetadataResponse;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.error.StreamErrors;
+import dev.weir.broker.grpc.CallerInterceptor;
 import dev.weir.broker.limits.OpenStreamRegistry;
+import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.mailbox.SerialExecutor;
 import dev.weir.metadata.watch.ImageWatch;
@@ -32,6 +34,7 @@ final class MetadataWatchStream implements OpenStreamRegistry.Stream {
     private static final Logger LOG = LoggerFactory.getLogger(MetadataWatchStream.class);
 
     private final AdminGrpcDependencies context;
+    private final RequestMeters meters;
     private final UUID clusterId;
     private final ServerCallStreamObserver<WatchMetadataResponse> call;
     private final Runnable onEnd;
@@ -48,6 +51,7 @@ final class MetadataWatchStream implements OpenStreamRegistry.Stream {
             ServerCallStreamObserver<WatchMetadataResponse> call,
             Runnable onEnd) {
         this.context = context;
+        this.meters = context.resources().meters(CallerInterceptor.caller());
         this.clusterId = clusterId;
         this.call = call;
         this.onEnd = onEnd;
@@ -61,7 +65,7 @@ final class MetadataWatchStream implements OpenStreamRegistry.Stream {
         call.setOnReadyHandler(() -> submit(this::send));
         call.setOnCancelHandler(() -> submit(this::close));
         context.streams().add(this);
-        context.meters().streams("watch", 1);
+        meters.streams("watch", 1);
         submit(
                 () -> {
                     if (!ended) {
@@ -156,7 +160,7 @@ final class MetadataWatchStream implements OpenStreamRegistry.Stream {
         }
         ended = true;
         context.streams().remove(this);
-        context.meters().streams("watch", -1);
+        meters.streams("watch", -1);
         if (watch != null) {
             watch.close();
         }

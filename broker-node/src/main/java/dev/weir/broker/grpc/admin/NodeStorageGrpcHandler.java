@@ -64,10 +64,7 @@ public final class NodeStorageGrpcHandler
                 caller -> {
                     boolean deletes = request.getAllowDeletion();
                     access.requireCluster(caller, deletes ? Operation.ALTER : Operation.DESCRIBE);
-                    return storage.orphans(
-                                    StorageAdminMessages.topicIds(request),
-                                    deletes,
-                                    caller.principal())
+                    return storage.orphans(StorageAdminMessages.topicIds(request), deletes, caller)
                             .thenApply(StorageAdminMessages::orphans);
                 });
     }

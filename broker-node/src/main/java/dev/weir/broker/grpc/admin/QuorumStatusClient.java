@@ -10,7 +10,7 @@ import dev.weir.broker.admin.QuorumProgressService;
 import dev.weir.broker.admin.QuorumProgressService.Description;
 import dev.weir.broker.admin.QuorumProgressService.Report;
 import dev.weir.broker.routing.NodeInfoClient;
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.metadata.quorum.QuorumStatus.Progress;
 
 import java.util.Optional;
@@ -21,10 +21,10 @@ import java.util.concurrent.CompletableFuture;
 public record QuorumStatusClient(NodeInfoClient nodeClient) implements QuorumProgressService.Peers {
 
     @Override
-    public CompletableFuture<Optional<Report>> query(int nodeId, Principal principal) {
+    public CompletableFuture<Optional<Report>> query(int nodeId, RequestContext caller) {
         return nodeClient.query(
                 nodeId,
-                principal,
+                caller,
                 (node, observer) ->
                         MetadataServiceGrpc.newStub(node)
                                 .describeQuorum(

@@ -9,9 +9,9 @@ import dev.weir.api.v1.DeleteOrphanedPartitionsResponse;
 import dev.weir.broker.admin.NodeStorageAdmin;
 import dev.weir.broker.admin.RetentionImpactEstimate;
 import dev.weir.broker.admin.RetentionImpactQuery;
-import dev.weir.broker.net.ForwardingHeaders;
+import dev.weir.broker.net.ContextHeader;
 import dev.weir.broker.net.PeerChannels;
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.replica.storage.OrphanedPartition;
 
 import io.grpc.Context;
@@ -31,7 +31,8 @@ import java.util.stream.Collectors;
 /// would delete there, and lists or deletes its orphaned partitions. Thread-safe.
 ///
 /// @param timeoutMs the timeout of each call
-public record RemoteNodeStorageAdmin(PeerChannels peers, int nodeId, long timeoutMs)
+public record RemoteNodeStorageAdmin(
+        PeerChannels peers, RequestContext self, int nodeId, long timeoutMs)
         implements NodeStorageAdmin {
 
     @Override
@@ -43,8 +44,7 @@ public record RemoteNodeStorageAdmin(PeerChannels peers, int nodeId, long timeou
                                 queries.stream().map(StorageAdminMessages::query).toList())
                         .build();
         return this.<EstimateDeletionResponse>call(
-                        Principal.ANONYMOUS,
-                        (stub, observer) -> stub.estimateDeletion(request, observer))
+                        self, (stub, observer) -> stub.estimateDeletion(request, observer))
                 .thenApply(
                         response ->
                                 response.getEstimatesMap().entrySet().stream()
@@ -58,7 +58,7 @@ public record RemoteNodeStorageAdmin(PeerChannels peers, int nodeId, long timeou
 
     @Override
     public CompletableFuture<List<OrphanedPartition>> orphans(
-            Set<UUID> topicIds, boolean deletes, Principal principal) {
+            Set<UUID> topicIds, boolean deletes, RequestContext caller) {
         var request =
                 DeleteOrphanedPartitionsRequest.newBuilder()
                         .setNodeId(nodeId)
@@ -66,13 +66,13 @@ public record RemoteNodeStorageAdmin(PeerChannels peers, int nodeId, long timeou
                         .setAllowDeletion(deletes)
                         .build();
         return this.<DeleteOrphanedPartitionsResponse>call(
-                        principal,
+                        caller,
                         (stub, observer) -> stub.deleteOrphanedPartitions(request, observer))
                 .thenApply(StorageAdminMessages::orphans);
     }
 
     private <T> CompletableFuture<T> call(
-            Principal principal,
+            RequestContext caller,
             BiConsumer<NodeStorageServiceGrpc.NodeStorageServiceStub, StreamObserver<T>> method) {
         var channel = peers.channelTo(nodeId);
         if (channel.isEmpty()) {
@@ -80,7 +80,7 @@ public record RemoteNodeStorageAdmin(PeerChannels peers, int nodeId, long timeou
         }
         var stub =
                 NodeStorageServiceGrpc.newStub(channel.get())
-                        .withInterceptors(ForwardingHeaders.interceptor(principal))
+                        .withInterceptors(ContextHeader.interceptor(caller))
                         .withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS);
         var response = new CompletableFuture<T>();
         // The thread may be serving an unrelated call, whose end must not cancel this one.

@@ -4,12 +4,12 @@ package dev.weir.broker.grpc.admin;
 import dev.weir.api.internal.v1.NodeUsageServiceGrpc;
 import dev.weir.api.internal.v1.ReadUsageRequest;
 import dev.weir.api.internal.v1.ReadUsageResponse;
-import dev.weir.broker.net.ForwardingHeaders;
+import dev.weir.broker.net.ContextHeader;
 import dev.weir.broker.net.PeerChannels;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.reassignment.NodeUsageSource;
 import dev.weir.broker.reassignment.core.NodeUsage;
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 
 import io.grpc.Context;
@@ -22,7 +22,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /// Reads another node's disk space and replica sizes over gRPC. Thread-safe.
-public record RemoteUsageSource(PeerChannels peers, int nodeId) implements NodeUsageSource {
+public record RemoteUsageSource(PeerChannels peers, RequestContext self, int nodeId)
+        implements NodeUsageSource {
     /// Longer than the node waits for its own disks, and shorter than one attempt of a client.
     private static final long TIMEOUT_MS = 3_000;
 
@@ -34,7 +35,7 @@ public record RemoteUsageSource(PeerChannels peers, int nodeId) implements NodeU
         }
         var stub =
                 NodeUsageServiceGrpc.newStub(channel.get())
-                        .withInterceptors(ForwardingHeaders.interceptor(Principal.ANONYMOUS))
+                        .withInterceptors(ContextHeader.interceptor(self))
                         .withDeadlineAfter(TIMEOUT_MS, TimeUnit.MILLISECONDS);
         var request =
                 ReadUsageRequest.newBuilder()

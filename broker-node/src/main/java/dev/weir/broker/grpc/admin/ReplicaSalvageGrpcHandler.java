@@ -13,8 +13,9 @@ import dev.weir.api.internal.v1.ScanReplicaResponse;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.error.Failures;
 import dev.weir.broker.grpc.UnaryCallExecutor;
-import dev.weir.broker.net.ForwardingHeaders;
+import dev.weir.broker.net.ContextHeader;
 import dev.weir.broker.net.PeerChannels;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
@@ -60,7 +61,7 @@ public final class ReplicaSalvageGrpcHandler
         this.context = context;
         this.nodeId = nodeId;
         this.peers = peers;
-        this.calls = new UnaryCallExecutor("admin", context.pool(), context.meters());
+        this.calls = new UnaryCallExecutor("admin", context.pool(), context.resources());
     }
 
     @Override
@@ -127,8 +128,7 @@ public final class ReplicaSalvageGrpcHandler
                                     cause -> {
                                         throw failure(
                                                 String.valueOf(
-                                                        UnaryCallExecutor.unwrap(cause)
-                                                                .getMessage()));
+                                                        Failures.unwrap(cause).getMessage()));
                                     });
                 });
     }
@@ -189,8 +189,7 @@ public final class ReplicaSalvageGrpcHandler
                 return CompletableFuture.failedFuture(failure("the node is not reachable"));
             }
             var withCaller =
-                    ClientInterceptors.intercept(
-                            channel.get(), ForwardingHeaders.interceptor(caller.principal()));
+                    ClientInterceptors.intercept(channel.get(), ContextHeader.interceptor(caller));
             long timeoutMs = caller.timeoutMs(StreamTimer.nowMs(), maxMs);
             var options = CallOptions.DEFAULT.withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS);
             var response = new UnaryResponseObserver<R>(new CompletableFuture<>());

@@ -14,6 +14,7 @@ import dev.weir.api.v1.SearchResponse;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.Failures;
 import dev.weir.broker.error.PartitionErrors;
 import dev.weir.broker.grpc.CallerInterceptor;
 import dev.weir.broker.grpc.GrpcReadDependencies;
@@ -22,9 +23,10 @@ import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.routing.CallbackLeaderQuery;
-import dev.weir.broker.routing.ListOffsetsLeaderQuery;
-import dev.weir.broker.routing.RequestPartitionResolver;
+import dev.weir.broker.routing.OffsetLookupService;
 import dev.weir.broker.routing.RetryingLeaderCall;
+import dev.weir.broker.routing.RouteTarget;
+import dev.weir.broker.routing.wire.ListOffsetsCodec;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
@@ -45,8 +47,10 @@ import java.util.function.Consumer;
 public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBase {
 
     private final GrpcReadDependencies context;
+    private final OffsetLookupService offsets;
 
-    public FetchGrpcHandler(GrpcReadDependencies context) {
+    public FetchGrpcHandler(GrpcReadDependencies context, OffsetLookupService offsets) {
+        this.offsets = offsets;
         this.context = context;
     }
 
@@ -76,9 +80,14 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
                                             Operation.READ,
                                             epoch),
                                     request.getMaxWaitMs());
-                    var memory = context.memory().lease();
+                    var memory = context.memory(caller).lease();
                     var query =
-                            new ReadQuery(request, leaderTarget.errors(), responseObserver, memory);
+                            new ReadQuery(
+                                    caller,
+                                    request,
+                                    leaderTarget.errors(),
+                                    responseObserver,
+                                    memory);
                     start(caller, leaderTarget, epoch, query, responseObserver, memory::close);
                 });
     }
@@ -100,13 +109,29 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
                                             Operation.DESCRIBE,
                                             epoch),
                                     0);
-                    var query =
-                            new ListOffsetsLeaderQuery(
-                                    request,
-                                    leaderTarget.errors(),
-                                    response -> respond(responseObserver, response),
-                                    error -> reject(responseObserver, error));
-                    start(caller, leaderTarget, epoch, query, responseObserver, () -> {});
+                    var result =
+                            offsets.lookUp(
+                                    caller.withDeadline(leaderTarget.deadlineMs()),
+                                    new RouteTarget(
+                                            leaderTarget.partition(), leaderTarget.errors()),
+                                    ListOffsetsCodec.query(request));
+                    ((ServerCallStreamObserver<?>) responseObserver)
+                            .setOnCancelHandler(() -> result.cancel(false));
+                    var _ =
+                            result.whenComplete(
+                                    (found, failure) -> {
+                                        if (failure == null) {
+                                            respond(
+                                                    responseObserver,
+                                                    ListOffsetsCodec.response(found));
+                                        } else if (!result.isCancelled()) {
+                                            reject(
+                                                    responseObserver,
+                                                    caller,
+                                                    Failures.toError(
+                                                            "the ListOffsets call", failure));
+                                        }
+                                    });
                 });
     }
 
@@ -126,10 +151,14 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
                                             Operation.READ,
                                             OptionalInt.empty()),
                                     0);
-                    var memory = context.memory().lease();
+                    var memory = context.memory(caller).lease();
                     var query =
                             new SearchQuery(
-                                    request, leaderTarget.errors(), responseObserver, memory);
+                                    caller,
+                                    request,
+                                    leaderTarget.errors(),
+                                    responseObserver,
+                                    memory);
                     start(
                             caller,
                             leaderTarget,
@@ -148,13 +177,14 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
         private volatile @Nullable RecordSearchCall activeCall;
 
         SearchQuery(
+                RequestContext caller,
                 SearchRequest request,
                 PartitionErrors errors,
                 StreamObserver<SearchResponse> responseObserver,
                 FetchMemoryLimiter.Lease memory) {
             super(
                     response -> respond(responseObserver, response, memory),
-                    error -> reject(responseObserver, error));
+                    error -> reject(responseObserver, caller, error));
             this.memory = memory;
             this.request = request;
             this.errors = errors;
@@ -196,10 +226,10 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
     private RetryingLeaderCall.Target resolveTarget(
             RequestContext caller, RequestTarget target, long waitMs) {
         var topic = context.router().topic(TopicRefs.key(target.topic), caller, target.operation);
-        int partition = RequestPartitionResolver.partition(topic, target.partition);
+        int partition = topic.partition(target.partition).partition();
         long nowMs = StreamTimer.nowMs();
         return new RetryingLeaderCall.Target(
-                caller.principal(),
+                caller,
                 new TopicIdPartition(topic.topicId(), partition),
                 new PartitionErrors(topic.name(), partition, target.leaderEpoch),
                 nowMs + caller.timeoutMs(nowMs, ApiLimits.ACK_TIMEOUT_MS + waitMs));
@@ -237,19 +267,22 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
 
     private final class ReadQuery extends CallbackLeaderQuery<ReadResponse> {
 
+        private final RequestContext caller;
         private final ReadRequest request;
         private final PartitionErrors errors;
         private final FetchMemoryLimiter.Lease memory;
         private volatile @Nullable UnaryReadCall activeCall;
 
         ReadQuery(
+                RequestContext caller,
                 ReadRequest request,
                 PartitionErrors errors,
                 StreamObserver<ReadResponse> responseObserver,
                 FetchMemoryLimiter.Lease memory) {
             super(
                     response -> respond(responseObserver, response, memory),
-                    error -> reject(responseObserver, error));
+                    error -> reject(responseObserver, caller, error));
+            this.caller = caller;
             this.request = request;
             this.errors = errors;
             this.memory = memory;
@@ -260,7 +293,7 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
             var callContext =
                     new UnaryReadCall.CallContext(
                             replica, errors, memory, this::onResponse, onRejected);
-            var call = new UnaryReadCall(context, request, callContext);
+            var call = new UnaryReadCall(context, caller, request, callContext);
             activeCall = call;
             call.start();
         }
@@ -299,12 +332,12 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
         try {
             call.run();
         } catch (ApiException e) {
-            reject(responseObserver, e.error());
+            reject(responseObserver, CallerInterceptor.caller(), e.error());
         }
     }
 
-    private void reject(StreamObserver<?> responseObserver, ApiError error) {
-        context.meters().rejected("fetch", error.reason().name());
+    private void reject(StreamObserver<?> responseObserver, RequestContext caller, ApiError error) {
+        context.meters(caller).rejected("fetch", error.reason().name());
         responseObserver.onError(ApiErrorMapper.toException(error));
     }
 }

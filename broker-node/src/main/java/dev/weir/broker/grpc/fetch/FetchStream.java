@@ -86,22 +86,19 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreamRegis
         this.caller = caller;
         this.call = call;
         this.subscriptions = new StreamSubscriptions(context.subscriptions());
-        this.unsent = context.memory().lease(() -> submit(this::resetSlowConsumer));
+        this.unsent = context.memory(caller).lease(() -> submit(this::resetSlowConsumer));
         this.partitionCounts =
                 context.partitionCounts()
                 .new Subscriber(topic -> submit(() -> sendPartitionCount(topic)));
         var host = new StreamHost();
         this.forwarded =
                 new FetchForwarder(
-                        context.forwarding(),
-                        context.router().partitions(),
-                        caller.principal(),
-                        host);
+                        context.forwarding(), context.router().partitions(), caller, host);
         this.starts = new StartOffsetResolver(host);
         this.idleTimeout =
                 new StreamIdleTimeout(
                         context.timers(),
-                        context.limits().streamIdleMs(),
+                        context.limits(caller).streamIdleMs(),
                         () -> !isWaitingForData,
                         () -> submit(this::onIdleTimeout));
     }
@@ -112,7 +109,7 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreamRegis
         call.setOnCancelHandler(() -> submit(this::onCallEnded));
         call.setOnCloseHandler(() -> submit(this::onCallEnded));
         context.streams().add(this);
-        context.meters().streams("fetch", 1);
+        context.meters(caller).streams("fetch", 1);
         idleTimeout.start();
         call.request(1);
     }
@@ -193,7 +190,7 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreamRegis
             fail(ApiError.badField("grant_bytes", "must be above 0, not " + bytes));
             return;
         }
-        long maxCreditBytes = context.limits().maxFetchCreditBytes();
+        long maxCreditBytes = context.limits(caller).maxFetchCreditBytes();
         creditBytes = bytes >= maxCreditBytes - creditBytes ? maxCreditBytes : creditBytes + bytes;
     }
 
@@ -320,7 +317,7 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreamRegis
                 new ZeroCopyFetchResponse(
                         newResponse(subscription, ReadBounds.of(data)).build(), slice));
         idleTimeout.touch();
-        context.meters().fetched(slice.sizeBytes());
+        context.meters(caller).fetched(slice.sizeBytes());
     }
 
     private static FetchResponse.Builder newResponse(
@@ -354,7 +351,7 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreamRegis
     }
 
     private void reject(int subscriptionId, ApiError error) {
-        context.meters().rejected("fetch", error.reason().name());
+        context.meters(caller).rejected("fetch", error.reason().name());
         send(
                 FetchResponse.newBuilder()
                         .setSubscriptionId(subscriptionId)
@@ -400,7 +397,7 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreamRegis
         if (unsent.heldBytes() > 0) {
             reset();
         } else {
-            fail(StreamErrors.idle(context.limits().streamIdleMs()));
+            fail(StreamErrors.idle(context.limits(caller).streamIdleMs()));
         }
     }
 
@@ -435,7 +432,7 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreamRegis
         forwarded.close();
         partitionCounts.close();
         context.streams().remove(this);
-        context.meters().streams("fetch", -1);
+        context.meters(caller).streams("fetch", -1);
         subscriptions.endAll();
         ready.clear();
         active = null;
@@ -497,7 +494,7 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreamRegis
             var response = newResponse(subscription, bounds);
             send(response.setRecordBatches(UnsafeByteOperations.unsafeWrap(batches)).build());
             idleTimeout.touch();
-            context.meters().fetchForwarded(size);
+            context.meters(caller).fetchForwarded(size);
         }
 
         @Override

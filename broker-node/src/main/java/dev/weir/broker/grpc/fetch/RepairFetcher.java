@@ -6,10 +6,10 @@ import dev.weir.api.v1.FetchResponse;
 import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.Subscribe;
-import dev.weir.broker.net.ForwardingHeaders;
+import dev.weir.broker.net.ContextHeader;
 import dev.weir.broker.net.PeerChannels;
 import dev.weir.broker.net.TopicRefs;
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.client.net.ActivityInterceptor;
 import dev.weir.client.net.SingleCopyMarshaller;
 import dev.weir.client.net.TransferProgress;
@@ -50,8 +50,11 @@ public final class RepairFetcher {
 
     private final PeerChannels peers;
 
-    public RepairFetcher(PeerChannels peers) {
+    private final RequestContext self;
+
+    public RepairFetcher(PeerChannels peers, int nodeId) {
         this.peers = peers;
+        this.self = RequestContext.ofNode(nodeId);
     }
 
     /// Reads committed batches, starting with the one that contains `offset`.
@@ -67,9 +70,7 @@ public final class RepairFetcher {
         var connection = new ActivityInterceptor();
         var withCaller =
                 ClientInterceptors.intercept(
-                        channel.get(),
-                        ForwardingHeaders.interceptor(Principal.ANONYMOUS),
-                        connection);
+                        channel.get(), ContextHeader.interceptor(self), connection);
         var subscribe =
                 Subscribe.newBuilder()
                         .setSubscriptionId(SUBSCRIPTION_ID)

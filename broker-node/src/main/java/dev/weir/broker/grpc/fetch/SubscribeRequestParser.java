@@ -9,8 +9,7 @@ import dev.weir.broker.fetch.FetchSubscription;
 import dev.weir.broker.grpc.GrpcReadDependencies;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.routing.ReadStartPosition;
-import dev.weir.broker.routing.RequestPartitionResolver;
-import dev.weir.broker.routing.StartPositionProtos;
+import dev.weir.broker.routing.wire.StartPositionProtos;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
@@ -42,8 +41,9 @@ final class SubscribeRequestParser {
     ///   its subscription limit
     static FetchSubscription parse(
             Subscribe request, GrpcReadDependencies context, RequestContext caller, int count) {
-        if (count >= context.limits().maxSubscriptions()) {
-            throw new ApiException(subscriptionLimitError(context.limits().maxSubscriptions()));
+        if (count >= context.limits(caller).maxSubscriptions()) {
+            throw new ApiException(
+                    subscriptionLimitError(context.limits(caller).maxSubscriptions()));
         }
         if (request.getMaxBytes() < 0) {
             throw new ApiException(
@@ -52,12 +52,12 @@ final class SubscribeRequestParser {
         }
         var topic =
                 context.router().topic(TopicRefs.key(request.getTopic()), caller, Operation.READ);
-        int partition = RequestPartitionResolver.partition(topic, request.getPartition());
+        int partition = topic.partition(request.getPartition()).partition();
         var epoch =
                 request.hasLeaderEpoch()
                         ? OptionalInt.of(request.getLeaderEpoch())
                         : OptionalInt.empty();
-        int maxBatchBytes = context.limits().maxBatchBytes();
+        int maxBatchBytes = context.limits(caller).maxBatchBytes();
         int maxBytes =
                 request.getMaxBytes() == 0
                         ? maxBatchBytes

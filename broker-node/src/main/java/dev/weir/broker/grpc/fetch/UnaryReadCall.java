@@ -13,7 +13,8 @@ import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.limits.OverloadErrors;
 import dev.weir.broker.routing.ReadStartPosition;
-import dev.weir.broker.routing.StartPositionProtos;
+import dev.weir.broker.routing.wire.StartPositionProtos;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
 import dev.weir.replica.ListOffsetsOutcome;
@@ -41,6 +42,7 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
     private static final int MAX_WAIT_MS = 30_000;
 
     private final GrpcReadDependencies context;
+    private final RequestContext caller;
     private final ReadRequest request;
     private final FetchMemoryLimiter.Lease memory;
     private final Consumer<ReadResponse> onResponse;
@@ -67,7 +69,12 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
             Consumer<ReadResponse> onResponse,
             Consumer<ApiError> onRejected) {}
 
-    UnaryReadCall(GrpcReadDependencies context, ReadRequest request, CallContext callContext) {
+    UnaryReadCall(
+            GrpcReadDependencies context,
+            RequestContext caller,
+            ReadRequest request,
+            CallContext callContext) {
+        this.caller = caller;
         this.context = context;
         this.request = request;
         this.memory = callContext.memory;
@@ -190,7 +197,7 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
         try {
             var limits = new DecodedRecords.Limits(maxRecords(), maxBytes());
             var records = DecodedRecords.decode(data.slice(), offset, limits, errors);
-            context.meters().fetched(data.slice().sizeBytes());
+            context.meters(caller).fetched(data.slice().sizeBytes());
             if (isCompleted.compareAndSet(false, true)) {
                 context.streams().remove(this);
                 onResponse.accept(
@@ -236,7 +243,7 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
 
     private int maxBytes() {
         int requested = request.getMaxBytes();
-        int max = context.limits().maxReadBytes();
+        int max = context.limits(caller).maxReadBytes();
         return requested == 0 ? max : Math.min(requested, max);
     }
 

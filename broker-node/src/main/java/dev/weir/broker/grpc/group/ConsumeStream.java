@@ -9,7 +9,7 @@ import dev.weir.broker.error.StreamErrors;
 import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.net.ApiErrorMapper;
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.client.ClientException;
 import dev.weir.client.Consumer;
 import dev.weir.client.ConsumerRebalanceListener;
@@ -64,7 +64,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
     private record EndReason(Optional<ApiError> error) {}
 
     private final ConsumeStreamFactory streams;
-    private final Principal principal;
+    private final RequestContext caller;
     private final ServerCallStreamObserver<ConsumeResponse> call;
     private final ConsumeOptions options;
 
@@ -94,11 +94,11 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
 
     ConsumeStream(
             ConsumeStreamFactory streams,
-            Principal principal,
+            RequestContext caller,
             ServerCallStreamObserver<ConsumeResponse> call,
             ConsumeOptions options) {
         this.streams = streams;
-        this.principal = principal;
+        this.caller = caller;
         this.call = call;
         this.options = options;
         this.memory = streams.largeBatches().lease(this::revokeMemory);
@@ -156,7 +156,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
     /// Runs the stream until it ends. Called on the stream's own thread.
     void run() {
         EndReason reason;
-        try (var client = streams.client(principal)) {
+        try (var client = streams.client(caller)) {
             var member = client.consumer(options.config(), new RebalanceHandler());
             consumer = member;
             try (buffered;
@@ -181,7 +181,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
             return;
         }
         if (reason.error().isPresent()) {
-            streams.recordRejection(reason.error().get());
+            streams.recordRejection(caller, reason.error().get());
             call.onError(ApiErrorMapper.toException(reason.error().get()));
         } else {
             call.onCompleted();
@@ -284,7 +284,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
     private void countSkips(Consumer member) {
         long skips = member.skippedBatches() + buffered.skippedBatches();
         if (skips > countedSkips) {
-            streams.recordSkipped(skips - countedSkips);
+            streams.recordSkipped(caller, skips - countedSkips);
             countedSkips = skips;
         }
     }

@@ -11,7 +11,7 @@ import dev.weir.broker.grpc.InProcessGrpcServer;
 import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.net.ApiErrorMapper;
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.client.WeirClient;
 
 import io.grpc.stub.ServerCallStreamObserver;
@@ -33,8 +33,8 @@ public record ConsumeStreamFactory(
         GrpcReadDependencies context) {
 
     StreamObserver<ConsumeRequest> open(
-            ServerCallStreamObserver<ConsumeResponse> call, Principal principal) {
-        var observer = new StartObserver(call, principal);
+            ServerCallStreamObserver<ConsumeResponse> call, RequestContext caller) {
+        var observer = new StartObserver(call, caller);
         call.setOnReadyHandler(observer::wake);
         call.setOnCancelHandler(observer::onCancelled);
         return observer;
@@ -44,12 +44,12 @@ public record ConsumeStreamFactory(
     private final class StartObserver implements StreamObserver<ConsumeRequest> {
 
         private final ServerCallStreamObserver<ConsumeResponse> call;
-        private final Principal principal;
+        private final RequestContext caller;
         private @Nullable ConsumeStream stream;
 
-        StartObserver(ServerCallStreamObserver<ConsumeResponse> call, Principal principal) {
+        StartObserver(ServerCallStreamObserver<ConsumeResponse> call, RequestContext caller) {
             this.call = call;
-            this.principal = principal;
+            this.caller = caller;
         }
 
         void wake() {
@@ -75,10 +75,10 @@ public record ConsumeStreamFactory(
                     throw new ApiException(ApiError.badField("start", "must be sent first"));
                 }
                 var options = ConsumeOptions.of(request.getStart());
-                stream = new ConsumeStream(ConsumeStreamFactory.this, principal, call, options);
-                run(stream);
+                stream = new ConsumeStream(ConsumeStreamFactory.this, caller, call, options);
+                run(stream, caller);
             } catch (ApiException e) {
-                recordRejection(e.error());
+                recordRejection(caller, e.error());
                 call.onError(ApiErrorMapper.toException(e.error()));
             }
         }
@@ -101,7 +101,7 @@ public record ConsumeStreamFactory(
     /// Reserves the stream's memory and starts its thread.
     ///
     /// @throws ApiException `NODE_OVERLOADED` if the budget is exhausted
-    private void run(ConsumeStream stream) {
+    private void run(ConsumeStream stream, RequestContext caller) {
         if (!memory.tryAcquire(ConsumeOptions.CREDIT_BYTES)) {
             throw new ApiException(
                     ApiError.of(
@@ -110,7 +110,7 @@ public record ConsumeStreamFactory(
                                     + " node"));
         }
         context.streams().add(stream);
-        context.meters().streams("group", 1);
+        context.meters(caller).streams("group", 1);
         var _ =
                 Thread.ofVirtual()
                         .name("weir-consume")
@@ -119,7 +119,7 @@ public record ConsumeStreamFactory(
                                     try {
                                         stream.run();
                                     } finally {
-                                        context.meters().streams("group", -1);
+                                        context.meters(caller).streams("group", -1);
                                         context.streams().remove(stream);
                                         memory.release(ConsumeOptions.CREDIT_BYTES);
                                     }
@@ -127,16 +127,16 @@ public record ConsumeStreamFactory(
     }
 
     /// Creates a client for one stream, which must close it.
-    WeirClient client(Principal principal) {
-        return inProcessServer.client(principal);
+    WeirClient client(RequestContext caller) {
+        return inProcessServer.client(caller);
     }
 
     /// Counts corrupt batches that were skipped.
-    void recordSkipped(long batches) {
-        context.meters().skipped(batches);
+    void recordSkipped(RequestContext caller, long batches) {
+        context.meters(caller).skipped(batches);
     }
 
-    void recordRejection(ApiError error) {
-        context.meters().rejected("group", error.reason().name());
+    void recordRejection(RequestContext caller, ApiError error) {
+        context.meters(caller).rejected("group", error.reason().name());
     }
 }

@@ -27,8 +27,6 @@ import dev.weir.broker.security.RequestedPartition;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
-import org.jspecify.annotations.Nullable;
-
 import java.util.concurrent.CompletionStage;
 
 /// Implements the `weir.v1.GroupService` gRPC API. Routes members' streams and group admin requests
@@ -39,7 +37,7 @@ public final class GroupGrpcHandler extends GroupServiceGrpc.GroupServiceImplBas
     private final GrpcReadDependencies context;
     private final UnaryCallExecutor unary;
     private final GroupAdminService admin;
-    private final @Nullable ConsumeStreamFactory consumeStreams;
+    private final ConsumeStreamFactory consumeStreams;
 
     /// Creates the handler.
     ///
@@ -50,7 +48,7 @@ public final class GroupGrpcHandler extends GroupServiceGrpc.GroupServiceImplBas
             GroupAdminService admin,
             GrpcReadDependencies context,
             UnaryCallExecutor unary,
-            @Nullable ConsumeStreamFactory consumeStreams) {
+            ConsumeStreamFactory consumeStreams) {
         this.consumeStreams = consumeStreams;
         this.routes = routes;
         this.context = context;
@@ -61,11 +59,11 @@ public final class GroupGrpcHandler extends GroupServiceGrpc.GroupServiceImplBas
     @Override
     public StreamObserver<ConsumeRequest> consume(
             StreamObserver<ConsumeResponse> responseObserver) {
-        return consumeStreams == null
+        return CallerInterceptor.caller().isForwarded()
                 ? super.consume(responseObserver)
                 : consumeStreams.open(
                         (ServerCallStreamObserver<ConsumeResponse>) responseObserver,
-                        CallerInterceptor.caller().principal());
+                        CallerInterceptor.caller());
     }
 
     @Override

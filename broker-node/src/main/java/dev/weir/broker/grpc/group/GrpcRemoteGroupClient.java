@@ -15,11 +15,11 @@ import dev.weir.broker.group.GroupDetails;
 import dev.weir.broker.group.RemoteCoordinatorClient;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupSummary;
-import dev.weir.broker.net.ForwardingHeaders;
+import dev.weir.broker.net.ContextHeader;
 import dev.weir.broker.net.PeerChannels;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.routing.RemoteQuery;
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 
 import io.grpc.ClientInterceptors;
@@ -84,7 +84,7 @@ public record GrpcRemoteGroupClient(PeerChannels peers) implements RemoteCoordin
     }
 
     @Override
-    public CompletableFuture<List<GroupSummary>> list(int nodeId, Principal principal) {
+    public CompletableFuture<List<GroupSummary>> list(int nodeId, RequestContext caller) {
         var result = new CompletableFuture<List<GroupSummary>>();
         var channel = peers.channelTo(nodeId);
         if (channel.isEmpty()) {
@@ -94,7 +94,7 @@ public record GrpcRemoteGroupClient(PeerChannels peers) implements RemoteCoordin
         var stub =
                 GroupServiceGrpc.newStub(
                                 ClientInterceptors.intercept(
-                                        channel.get(), ForwardingHeaders.interceptor(principal)))
+                                        channel.get(), ContextHeader.interceptor(caller)))
                         .withDeadlineAfter(LIST_TIMEOUT_MS, TimeUnit.MILLISECONDS);
         // Use the root context, so that cancellation of the current thread's call does not cancel
         // this one.

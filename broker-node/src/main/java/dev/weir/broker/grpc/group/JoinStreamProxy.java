@@ -14,7 +14,7 @@ import dev.weir.broker.group.GroupRouter;
 import dev.weir.broker.grpc.GrpcReadDependencies;
 import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.net.ApiErrorMapper;
-import dev.weir.broker.net.ForwardingHeaders;
+import dev.weir.broker.net.ContextHeader;
 import dev.weir.broker.routing.LeaderErrors;
 import dev.weir.broker.routing.core.LeaderRetryPolicy;
 import dev.weir.broker.routing.core.LeaderRetryPolicy.Step;
@@ -29,7 +29,6 @@ import dev.weir.metadata.codec.MetadataProtoConverter;
 
 import io.grpc.ClientInterceptors;
 import io.grpc.Context;
-import io.grpc.inprocess.InProcessSocketAddress;
 import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -85,7 +84,7 @@ final class JoinStreamProxy implements StreamObserver<JoinRequest>, OpenStreamRe
         call.setOnReadyHandler(() -> serialExecutor.run(this::resume));
         call.setOnCancelHandler(() -> serialExecutor.run(this::close));
         context.streams().add(this);
-        context.meters().streams("group", 1);
+        context.meters(caller).streams("group", 1);
         call.request(1);
     }
 
@@ -111,7 +110,7 @@ final class JoinStreamProxy implements StreamObserver<JoinRequest>, OpenStreamRe
     /// Tags an in-process member, which serves a `Consume` stream, with this node's incarnation id,
     /// so that its membership ends with this process.
     private JoinRequest withProcessId(JoinRequest request) {
-        if (!request.hasJoin() || !(caller.address() instanceof InProcessSocketAddress)) {
+        if (!request.hasJoin() || caller.source() != RequestContext.Source.THIS_NODE) {
             return request;
         }
         var membership = request.getJoin().toBuilder();
@@ -283,8 +282,7 @@ final class JoinStreamProxy implements StreamObserver<JoinRequest>, OpenStreamRe
             return null;
         }
         var withCaller =
-                ClientInterceptors.intercept(
-                        channel.get(), ForwardingHeaders.interceptor(caller.principal()));
+                ClientInterceptors.intercept(channel.get(), ContextHeader.interceptor(caller));
         // Use the root context, so that cancellation of the current thread's call does not cancel
         // this one.
         var previousContext = Context.ROOT.attach();
@@ -307,7 +305,7 @@ final class JoinStreamProxy implements StreamObserver<JoinRequest>, OpenStreamRe
     private void fail(ApiError error) {
         if (!isEnded) {
             close();
-            context.meters().rejected("group", error.reason().name());
+            context.meters(caller).rejected("group", error.reason().name());
             call.onError(ApiErrorMapper.toException(error));
         }
     }
@@ -318,7 +316,7 @@ final class JoinStreamProxy implements StreamObserver<JoinRequest>, OpenStreamRe
         }
         isEnded = true;
         context.streams().remove(this);
-        context.meters().streams("group", -1);
+        context.meters(caller).streams("group", -1);
         if (nextLookup != null) {
             nextLookup.cancel(false);
         }

@@ -6,6 +6,7 @@ import dev.weir.broker.error.StreamErrors;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.OpenStreamRegistry;
+import dev.weir.broker.limits.RequestResources;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.produce.ProduceSession;
 import dev.weir.broker.security.RequestContext;
@@ -17,25 +18,30 @@ import java.util.concurrent.Executor;
 ///
 /// @param dispatcher passes requests to the partitions
 /// @param partitionCounts notifies producers of topics' partition counts
-/// @param budget limits the bytes of in-flight requests
 /// @param workers a bounded pool that encodes and compresses structured records
 /// @param timers runs idle timeouts
 public record GrpcProduceDependencies(
         ProduceRequestDispatcher dispatcher,
         PartitionCountNotifier partitionCounts,
-        ApiLimits limits,
-        MemoryBudget budget,
+        RequestResources resources,
         Executor workers,
         StreamTimer timers,
-        RequestMeters meters,
         OpenStreamRegistry streams) {
 
     ProduceSession newSession(RequestContext caller) {
         return dispatcher.produceService().openSession(caller);
     }
 
-    ApiError idleError() {
-        return StreamErrors.idle(limits.streamIdleMs());
+    ApiLimits limits(RequestContext caller) {
+        return resources.limits(caller);
+    }
+
+    MemoryBudget budget(RequestContext caller) {
+        return resources.memory(caller).produce();
+    }
+
+    RequestMeters meters(RequestContext caller) {
+        return resources.meters(caller);
     }
 
     ApiError stoppingError() {

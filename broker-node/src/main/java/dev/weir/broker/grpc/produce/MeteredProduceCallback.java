@@ -5,7 +5,7 @@ import dev.weir.api.v1.Receipt;
 import dev.weir.api.v1.RecordPosition;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.metrics.RequestMeters;
-import dev.weir.metadata.image.TopicImage;
+import dev.weir.broker.security.ResolvedTopic;
 
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -26,7 +26,7 @@ final class MeteredProduceCallback implements ProduceResponseCallback {
     }
 
     @Override
-    public void onTopicResolved(TopicImage topic) {
+    public void onTopicResolved(ResolvedTopic topic) {
         delegate.onTopicResolved(topic);
     }
 

@@ -60,16 +60,24 @@ public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceI
     public void append(AppendRequest request, StreamObserver<AppendResponse> responseObserver) {
         // Without a cancel handler, the observer throws if the client has cancelled.
         ((ServerCallStreamObserver<AppendResponse>) responseObserver).setOnCancelHandler(() -> {});
-        context.meters().produceReceived(request.getSerializedSize());
         var caller = CallerInterceptor.caller();
+        context.meters(caller).produceReceived(request.getSerializedSize());
         var produce = toProduceRequest(request);
         long memoryBytes = ProduceRequestDispatcher.memoryBytes(produce);
         Runnable admitted =
-                () -> append(produce, caller, new AppendCallback(responseObserver, memoryBytes));
-        switch (context.budget().acquire(memoryBytes, admitted)) {
+                () ->
+                        append(
+                                produce,
+                                caller,
+                                new AppendCallback(responseObserver, caller, memoryBytes));
+        switch (context.budget(caller).acquire(memoryBytes, admitted)) {
             case ADMITTED -> admitted.run();
-            case QUEUED -> context.meters().budgetWait();
-            case REJECTED -> reject(responseObserver, OverloadErrors.ofMemory(context.budget()));
+            case QUEUED -> context.meters(caller).budgetWait();
+            case REJECTED ->
+                    reject(
+                            responseObserver,
+                            caller,
+                            OverloadErrors.ofMemory(context.budget(caller)));
         }
     }
 
@@ -95,8 +103,9 @@ public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceI
     @Override
     public void initProducer(
             InitProducerRequest request, StreamObserver<InitProducerResponse> responseObserver) {
+        var caller = CallerInterceptor.caller();
         try {
-            access.requireCluster(CallerInterceptor.caller(), Operation.WRITE);
+            access.requireCluster(caller, Operation.WRITE);
             ((ServerCallStreamObserver<InitProducerResponse>) responseObserver)
                     .setOnCancelHandler(() -> {});
             if (request.hasProducerId()) {
@@ -104,12 +113,12 @@ public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceI
                 producerIds.nextEpoch(
                         request.getProducerId(),
                         request.getProducerEpoch(),
-                        result -> respond(responseObserver, result));
+                        result -> respond(responseObserver, caller, result));
             } else {
-                producerIds.allocate(result -> respond(responseObserver, result));
+                producerIds.allocate(result -> respond(responseObserver, caller, result));
             }
         } catch (ApiException e) {
-            reject(responseObserver, e.error());
+            reject(responseObserver, caller, e.error());
         }
     }
 
@@ -131,6 +140,7 @@ public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceI
 
     private void respond(
             StreamObserver<InitProducerResponse> responseObserver,
+            RequestContext caller,
             ProducerIdAllocator.Result result) {
         switch (result) {
             case ProducerIdAllocator.Result.Allocated(var id, var epoch) ->
@@ -138,16 +148,18 @@ public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceI
             case ProducerIdAllocator.Result.Fenced(var last) ->
                     reject(
                             responseObserver,
+                            caller,
                             ApiError.of(
                                             ErrorReason.PRODUCER_FENCED,
                                             "the producer is fenced: another instance has epoch "
                                                     + last)
                                     .with("epoch", last));
             case ProducerIdAllocator.Result.Failed(var outcome) ->
-                    reject(responseObserver, ControllerErrors.ofIdempotent(outcome));
+                    reject(responseObserver, caller, ControllerErrors.ofIdempotent(outcome));
             case ProducerIdAllocator.Result.Busy() ->
                     reject(
                             responseObserver,
+                            caller,
                             ApiError.of(
                                     ErrorReason.NODE_OVERLOADED,
                                     "too many requests are waiting for producer ids; retry"));
@@ -183,18 +195,23 @@ public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceI
         responseObserver.onCompleted();
     }
 
-    private void reject(StreamObserver<?> responseObserver, ApiError error) {
-        context.meters().rejected("produce", error.reason().name());
+    private void reject(StreamObserver<?> responseObserver, RequestContext caller, ApiError error) {
+        context.meters(caller).rejected("produce", error.reason().name());
         responseObserver.onError(ApiErrorMapper.toException(error));
     }
 
     private final class AppendCallback implements ProduceResponseCallback {
 
         private final StreamObserver<AppendResponse> responseObserver;
+        private final RequestContext caller;
         private final long memoryBytes;
         private volatile Runnable onResponded = () -> {};
 
-        AppendCallback(StreamObserver<AppendResponse> responseObserver, long memoryBytes) {
+        AppendCallback(
+                StreamObserver<AppendResponse> responseObserver,
+                RequestContext caller,
+                long memoryBytes) {
+            this.caller = caller;
             this.responseObserver = responseObserver;
             this.memoryBytes = memoryBytes;
         }
@@ -205,7 +222,7 @@ public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceI
 
         @Override
         public void onBytesReleased() {
-            context.budget().release(memoryBytes);
+            context.budget(caller).release(memoryBytes);
         }
 
         @Override

@@ -7,14 +7,12 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.InternalErrors;
 import dev.weir.broker.grpc.produce.ProtoRecordBatchEncoder.Partitioner;
 import dev.weir.broker.limits.ParsedRequestLimits;
-import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.net.WritableBytes;
 import dev.weir.broker.produce.ProduceBatchListener;
 import dev.weir.broker.produce.ProduceService;
 import dev.weir.broker.produce.ProduceSession;
-import dev.weir.broker.routing.RequestPartitionResolver;
-import dev.weir.metadata.image.TopicImage;
+import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.record.RecordBatchFormat;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.ProduceReceipt;
@@ -30,13 +28,11 @@ public final class ProduceRequestDispatcher {
 
     private final ProduceService produceService;
     private final ProtoRecordBatchEncoder encoder;
-    private final RequestMeters meters;
 
     public ProduceRequestDispatcher(
-            ProduceService produceService, ProtoRecordBatchEncoder encoder, RequestMeters meters) {
+            ProduceService produceService, ProtoRecordBatchEncoder encoder) {
         this.produceService = produceService;
         this.encoder = encoder;
-        this.meters = meters;
     }
 
     ProduceService produceService() {
@@ -78,7 +74,7 @@ public final class ProduceRequestDispatcher {
             ProduceSession session,
             long deadlineMs,
             ProduceResponseCallback callback) {
-        var metered = new MeteredProduceCallback(callback, meters);
+        var metered = new MeteredProduceCallback(callback, session.meters());
         try {
             var topic = session.topic(TopicRefs.key(request.getTopic()));
             metered.onTopicResolved(topic);
@@ -101,7 +97,7 @@ public final class ProduceRequestDispatcher {
 
     private static void appendBatch(
             ProduceRequest request,
-            TopicImage topic,
+            ResolvedTopic topic,
             ProduceSession session,
             ProduceSession.Options options,
             ProduceResponseCallback callback) {
@@ -141,7 +137,7 @@ public final class ProduceRequestDispatcher {
 
     private void appendRecords(
             ProduceRequest request,
-            TopicImage topic,
+            ResolvedTopic topic,
             ProduceSession session,
             ProduceSession.Options options,
             ProduceResponseCallback callback) {
@@ -154,10 +150,9 @@ public final class ProduceRequestDispatcher {
         }
         var fixed =
                 request.hasPartition()
-                        ? OptionalInt.of(
-                                RequestPartitionResolver.partition(topic, request.getPartition()))
+                        ? OptionalInt.of(topic.partition(request.getPartition()).partition())
                         : OptionalInt.empty();
-        int count = topic.partitions().size();
+        int count = topic.partitionCount();
         var placement = new Partitioner(fixed, count, produceService.keylessPartition(topic));
         var batches = encoder.encode(topic, request.getRecords(), placement);
         // Check all partitions first, so that nothing is sent if one of them cannot be written.

@@ -4,7 +4,7 @@ package dev.weir.broker.grpc.produce;
 import dev.weir.api.v1.Receipt;
 import dev.weir.api.v1.RecordPosition;
 import dev.weir.broker.error.ApiError;
-import dev.weir.metadata.image.TopicImage;
+import dev.weir.broker.security.ResolvedTopic;
 
 import java.util.List;
 
@@ -14,7 +14,7 @@ import java.util.List;
 public interface ProduceResponseCallback {
 
     /// Called first, and once, if the topic exists and the producer is authorized to write to it.
-    default void onTopicResolved(TopicImage topic) {}
+    default void onTopicResolved(ResolvedTopic topic) {}
 
     /// Called once, before the outcome, when the request's bytes are no longer needed.
     void onBytesReleased();

@@ -11,6 +11,7 @@ import dev.weir.api.v1.RecordPosition;
 import dev.weir.api.v1.TopicPartitions;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.error.StreamErrors;
 import dev.weir.broker.grpc.StreamIdleTimeout;
 import dev.weir.broker.grpc.StreamOutbox;
 import dev.weir.broker.limits.ApiLimits;
@@ -19,9 +20,9 @@ import dev.weir.broker.limits.OverloadErrors;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.produce.ProduceSession;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.mailbox.SerialExecutor;
 import dev.weir.mailbox.StreamTimer;
-import dev.weir.metadata.image.TopicImage;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -46,6 +47,7 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
     private static final int UNSET = -1;
 
     private final GrpcProduceDependencies context;
+    private final RequestContext caller;
     private final ServerCallStreamObserver<ProduceResponse> call;
     private final StreamOutbox<ProduceResponse> outbox;
     private final SerialExecutor encoding;
@@ -67,17 +69,18 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
             RequestContext caller,
             ServerCallStreamObserver<ProduceResponse> call) {
         this.context = context;
+        this.caller = caller;
         this.session = context.newSession(caller);
         this.partitionCounts = context.partitionCounts().new Subscriber(this::sendPartitionCount);
         this.ackTimeoutMs = caller.timeoutMs(StreamTimer.nowMs(), ApiLimits.ACK_TIMEOUT_MS);
         this.call = call;
         this.outbox = new StreamOutbox<>(call, this::onResponseSent);
         this.encoding = new SerialExecutor(context.workers());
-        this.creditBytes = context.limits().produceCreditBytes();
+        this.creditBytes = context.limits(caller).produceCreditBytes();
         this.idleTimeout =
                 new StreamIdleTimeout(
                         context.timers(),
-                        context.limits().streamIdleMs(),
+                        context.limits(caller).streamIdleMs(),
                         this::hasNoPendingResponses,
                         this::onIdleTimeout);
     }
@@ -87,7 +90,7 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
         call.setOnReadyHandler(outbox::onReady);
         call.setOnCancelHandler(this::onCancelled);
         context.streams().add(this);
-        context.meters().streams("produce", 1);
+        context.meters(caller).streams("produce", 1);
         idleTimeout.start();
         call.request(1);
     }
@@ -111,10 +114,10 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
             requestNext();
             return;
         }
-        context.meters().produceReceived(size);
+        context.meters(caller).produceReceived(size);
         long memoryBytes = ProduceRequestDispatcher.memoryBytes(request);
         var admission =
-                context.budget()
+                context.budget(caller)
                         .acquire(
                                 memoryBytes,
                                 () -> {
@@ -126,9 +129,9 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
                 process(request, size, memoryBytes);
                 requestNext();
             }
-            case QUEUED -> context.meters().budgetWait();
+            case QUEUED -> context.meters(caller).budgetWait();
             case REJECTED -> {
-                reject(request, size, OverloadErrors.ofMemory(context.budget()));
+                reject(request, size, OverloadErrors.ofMemory(context.budget(caller)));
                 requestNext();
             }
         }
@@ -166,7 +169,7 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
         try {
             encoding.run(() -> dispatch(request, size, memoryBytes));
         } catch (RejectedExecutionException full) {
-            context.budget().release(memoryBytes);
+            context.budget(caller).release(memoryBytes);
             reject(request, size, OverloadErrors.ofWorkers());
         }
     }
@@ -209,7 +212,7 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
         }
 
         @Override
-        public void onTopicResolved(TopicImage topic) {
+        public void onTopicResolved(ResolvedTopic topic) {
             if (topicPartitions != UNSET) {
                 partitionCounts.track(topic.name(), topicPartitions);
             }
@@ -217,7 +220,7 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
 
         @Override
         public void onBytesReleased() {
-            context.budget().release(memoryBytes);
+            context.budget(caller).release(memoryBytes);
         }
 
         @Override
@@ -238,7 +241,7 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
     }
 
     private void reject(ProduceRequest request, int size, ApiError error) {
-        context.meters().rejected("produce", error.reason().name());
+        context.meters(caller).rejected("produce", error.reason().name());
         var response = ProduceResponse.newBuilder().setRequestId(request.getRequestId());
         send(response.setError(status(error)), size);
     }
@@ -261,7 +264,8 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
             pendingCreditBytes += size;
             sendsCreditOnly =
                     pendingResponses == 1
-                            || pendingCreditBytes >= context.limits().produceCreditBytes() / 4;
+                            || pendingCreditBytes
+                                    >= context.limits(caller).produceCreditBytes() / 4;
             if (!sendsCreditOnly) {
                 pendingResponses--;
             }
@@ -332,7 +336,9 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
 
     private void onIdleTimeout() {
         close();
-        outbox.fail(ApiErrorMapper.toException(context.idleError()));
+        outbox.fail(
+                ApiErrorMapper.toException(
+                        StreamErrors.idle(context.limits(caller).streamIdleMs())));
     }
 
     private void onCancelled() {
@@ -346,7 +352,7 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
             session.close();
             partitionCounts.close();
             context.streams().remove(this);
-            context.meters().streams("produce", -1);
+            context.meters(caller).streams("produce", -1);
         }
     }
 

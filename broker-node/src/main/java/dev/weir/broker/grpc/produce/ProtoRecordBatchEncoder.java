@@ -10,7 +10,7 @@ import dev.weir.api.v1.Sequence;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.metadata.image.TopicImage;
+import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.record.Compression;
 import dev.weir.record.Murmur2;
 import dev.weir.record.RecordBatchBuilder;
@@ -33,7 +33,7 @@ import java.util.function.ToIntFunction;
 /// Thread-safe. Encoding can take milliseconds, so it must not run on a network thread.
 public final class ProtoRecordBatchEncoder {
 
-    private final ToIntFunction<TopicImage> batchLimits;
+    private final ToIntFunction<ResolvedTopic> batchLimits;
     private final LongSupplier wallClockMs;
 
     /// Creates an encoder.
@@ -41,7 +41,7 @@ public final class ProtoRecordBatchEncoder {
     /// @param batchLimits returns the maximum batch size for a topic, in bytes, before compression
     /// @param wallClockMs supplies the timestamp of records that have none
     public ProtoRecordBatchEncoder(
-            ToIntFunction<TopicImage> batchLimits, LongSupplier wallClockMs) {
+            ToIntFunction<ResolvedTopic> batchLimits, LongSupplier wallClockMs) {
         this.batchLimits = batchLimits;
         this.wallClockMs = wallClockMs;
     }
@@ -81,7 +81,7 @@ public final class ProtoRecordBatchEncoder {
     /// Encodes the records and returns the batches in ascending partition order.
     ///
     /// @throws ApiException `INVALID_REQUEST`, `INVALID_TIMESTAMP` or `MESSAGE_TOO_LARGE`
-    public List<EncodedBatch> encode(TopicImage topic, RecordSet set, Partitioner partitioner) {
+    public List<EncodedBatch> encode(ResolvedTopic topic, RecordSet set, Partitioner partitioner) {
         if (set.getRecordsCount() == 0) {
             throw new ApiException(ApiError.badField("records.records", "must not be empty"));
         }

@@ -181,7 +181,7 @@ public final class ClusterStatusGrpcHandler
         return nodeClient
                 .query(
                         voters.next(),
-                        caller.principal(),
+                        caller,
                         (node, observer) ->
                                 ClusterStatusServiceGrpc.newStub(node)
                                         .listChanges(request, observer),

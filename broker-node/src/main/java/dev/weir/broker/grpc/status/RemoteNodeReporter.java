@@ -9,7 +9,6 @@ import dev.weir.api.internal.v1.PingResponse;
 import dev.weir.api.internal.v1.ReportRequest;
 import dev.weir.api.internal.v1.ReportResponse;
 import dev.weir.broker.routing.NodeInfoClient;
-import dev.weir.broker.security.Principal;
 import dev.weir.broker.status.PeerReportClient;
 import dev.weir.broker.status.core.GroupLag.RecordPosition;
 import dev.weir.broker.status.core.NodeReport;
@@ -30,7 +29,7 @@ public record RemoteNodeReporter(NodeInfoClient nodeClient) implements PeerRepor
         return nodeClient
                 .query(
                         nodeId,
-                        Principal.ANONYMOUS,
+                        nodeClient.self(),
                         (node, observer) ->
                                 NodeStatusServiceGrpc.newStub(node)
                                         .report(ReportRequest.getDefaultInstance(), observer),
@@ -43,7 +42,7 @@ public record RemoteNodeReporter(NodeInfoClient nodeClient) implements PeerRepor
         return nodeClient
                 .query(
                         nodeId,
-                        Principal.ANONYMOUS,
+                        nodeClient.self(),
                         (node, observer) ->
                                 NodeStatusServiceGrpc.newStub(node)
                                         .ping(PingRequest.getDefaultInstance(), observer),
@@ -63,7 +62,7 @@ public record RemoteNodeReporter(NodeInfoClient nodeClient) implements PeerRepor
         return nodeClient
                 .query(
                         nodeId,
-                        Principal.ANONYMOUS,
+                        nodeClient.self(),
                         (node, observer) ->
                                 NodeStatusServiceGrpc.newStub(node)
                                         .listTimestamps(request.build(), observer),

@@ -6,7 +6,6 @@ import dev.weir.broker.kafka.KafkaCall;
 
 import org.jspecify.annotations.Nullable;
 
-import java.net.InetSocketAddress;
 import java.util.UUID;
 
 /// Helpers that convert a group member's identifying fields (member id, instance id, client id and
@@ -43,9 +42,8 @@ final class GroupMemberFields {
     /// Returns the client's address in Kafka's format, such as `/10.0.0.1`, or an empty string if
     /// it has no IP address.
     static String host(KafkaCall call) {
-        return call.caller().address() instanceof InetSocketAddress address
-                ? "/" + address.getAddress().getHostAddress()
-                : "";
+        var host = call.caller().host();
+        return host.isEmpty() ? "" : "/" + host;
     }
 
     /// Generates a unique member id, prefixed with the instance id or client id so that operators

@@ -66,8 +66,8 @@ public final class DescribeProducersHandler
         try {
             var topic =
                     router.topic(new RequestedTopic.ByName(name), call.caller(), Operation.READ);
-            int partition = RequestPartitionResolver.partition(topic, result.partitionIndex());
-            var replica = router.replica(topic, partition, OptionalInt.empty());
+            int partition = topic.partition(result.partitionIndex()).partition();
+            var replica = router.replica(topic.partition(partition), OptionalInt.empty());
             if (!replica.isLeader()) {
                 result.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());
                 return CompletableFuture.completedFuture(null);

@@ -9,7 +9,7 @@ import dev.weir.broker.kafka.LeaderHintResolver;
 import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestedTopic;
-import dev.weir.metadata.image.TopicImage;
+import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.replica.Partition;
 
 import org.apache.kafka.common.Uuid;
@@ -46,8 +46,8 @@ record FetchReplicaResolver(RequestPartitionResolver router, LeaderHintResolver 
                             ? new RequestedTopic.ByName(name.topic())
                             : new RequestedTopic.ById(KafkaUuids.toJava(name.topicId()));
             var topic = router.topic(key, call.caller(), Operation.READ);
-            int partition = RequestPartitionResolver.partition(topic, name.partition());
-            var replica = router.replica(topic, partition, OptionalInt.empty());
+            int partition = topic.partition(name.partition()).partition();
+            var replica = router.replica(topic.partition(partition), OptionalInt.empty());
             var error = LeaderEpochValidator.check(replica, cached.leaderEpoch(), !rack.isEmpty());
             if (error != Errors.NONE) {
                 data.setErrorCode(error.code());
@@ -95,7 +95,7 @@ record FetchReplicaResolver(RequestPartitionResolver router, LeaderHintResolver 
     }
 
     private void addLeaderHint(
-            TopicImage topic, PartitionData data, FetchResponseData response, KafkaCall call) {
+            ResolvedTopic topic, PartitionData data, FetchResponseData response, KafkaCall call) {
         if (call.version() < LEADER_HINT_VERSION) {
             return;
         }

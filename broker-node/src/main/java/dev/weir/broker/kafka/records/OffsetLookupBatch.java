@@ -55,8 +55,8 @@ final class OffsetLookupBatch {
             var topic =
                     router.topic(
                             new RequestedTopic.ByName(name), call.caller(), Operation.DESCRIBE);
-            int partition = RequestPartitionResolver.partition(topic, index);
-            var replica = router.replica(topic, partition, OptionalInt.empty());
+            int partition = topic.partition(index).partition();
+            var replica = router.replica(topic.partition(partition), OptionalInt.empty());
             var epochError = LeaderEpochValidator.check(replica, epoch, false);
             if (epochError != Errors.NONE) {
                 reject(callback, epochError);

@@ -15,10 +15,9 @@ import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.produce.ProduceBatchListener;
 import dev.weir.broker.produce.ProduceService;
 import dev.weir.broker.produce.ProduceSession;
-import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.RequestedTopic;
+import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.mailbox.StreamTimer;
-import dev.weir.metadata.image.TopicImage;
 import dev.weir.record.RecordBatchFormat;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.ProduceReceipt;
@@ -109,7 +108,7 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
             KafkaCall call) {
         try {
             var topic = session.topic(batch.key);
-            RequestPartitionResolver.partition(topic, batch.result.index());
+            topic.partition(batch.result.index()).partition();
             var error = validate(batch, request, call.version());
             if (error != Errors.NONE) {
                 batch.complete(error);
@@ -216,7 +215,7 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
         private volatile ByteBuffer bytes;
 
         private final AtomicBoolean isReleased = new AtomicBoolean();
-        private @Nullable TopicImage topic;
+        private @Nullable ResolvedTopic topic;
 
         PartitionBatch(
                 RequestedTopic key,
@@ -241,7 +240,8 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
                     & RecordBatchFormat.COMPRESSION_MASK;
         }
 
-        void append(TopicImage topicImage, ProduceSession session, ProduceSession.Options options) {
+        void append(
+                ResolvedTopic topicImage, ProduceSession session, ProduceSession.Options options) {
             topic = topicImage;
             if (!BatchFramingValidator.startsAtZero(bytes)) {
                 complete(Errors.INVALID_RECORD);
@@ -323,7 +323,7 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
             pending.countDown();
         }
 
-        private void addLeaderHint(TopicImage topicImage) {
+        private void addLeaderHint(ResolvedTopic topicImage) {
             leaders.find(topicImage, result.index())
                     .ifPresent(
                             leader -> {

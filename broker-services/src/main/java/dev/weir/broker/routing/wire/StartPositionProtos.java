@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.routing;
+package dev.weir.broker.routing.wire;
 
 import dev.weir.api.v1.StartPosition;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
+import dev.weir.broker.routing.ReadStartPosition;
 import dev.weir.replica.core.OffsetQuery;
 
 /// Converts a consumer's start position between [ReadStartPosition] and its protobuf form.
@@ -30,7 +31,7 @@ public final class StartPositionProtos {
         };
     }
 
-    static StartPosition toProto(ReadStartPosition start) {
+    public static StartPosition toProto(ReadStartPosition start) {
         var position = StartPosition.newBuilder();
         return switch (start) {
             case ReadStartPosition.At(long offset) -> position.setOffset(offset).build();

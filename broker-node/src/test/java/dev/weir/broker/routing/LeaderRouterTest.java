@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.routing;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.error.PartitionErrors;
+import dev.weir.broker.net.PeerUnavailableException;
+import dev.weir.broker.routing.LeaderRequest.Retry;
+import dev.weir.broker.routing.core.LeaderRetryPolicy;
+import dev.weir.broker.routing.core.Leadership;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.TestCallers;
+import dev.weir.common.TopicIdPartition;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+
+/// Tests how [LeaderRouter] sends a request to a partition's leader and retries it. The test
+/// supplies the leaders' responses.
+class LeaderRouterTest {
+
+    private static final int SELF = 9;
+    private static final RouteTarget TARGET =
+            new RouteTarget(
+                    new TopicIdPartition(new UUID(1, 1), 0),
+                    new PartitionErrors("t", 0, OptionalInt.empty()));
+
+    private record Sent(int nodeId, CompletableFuture<String> response) {}
+
+    private final ManualScheduler clock = new ManualScheduler();
+    private final List<Sent> sent = new ArrayList<>();
+    private Leadership leadership = new Leadership.Leader(1, 4);
+    private final LeaderRouter router = new LeaderRouter(SELF, _ -> leadership, clock);
+
+    private CompletableFuture<String> call(Retry retry) {
+        return call(TestCallers.ANONYMOUS, retry);
+    }
+
+    private CompletableFuture<String> call(RequestContext caller, Retry retry) {
+        return router.call(
+                caller,
+                TARGET,
+                retry,
+                LeaderRequest.of(() -> send(SELF), (nodeId, _) -> send(nodeId)));
+    }
+
+    private CompletableFuture<String> send(int nodeId) {
+        sent.add(new Sent(nodeId, new CompletableFuture<>()));
+        return sent.getLast().response;
+    }
+
+    private void reject(ErrorReason reason, int epoch) {
+        sent.getLast()
+                .response
+                .completeExceptionally(
+                        new ApiException(ApiError.of(reason, "no").with("epoch", epoch)));
+    }
+
+    private void disconnect(boolean isSent) {
+        sent.getLast()
+                .response
+                .completeExceptionally(new PeerUnavailableException(1, "test", isSent));
+    }
+
+    private static ErrorReason reason(CompletableFuture<String> result) {
+        return ((ApiException) result.exceptionNow()).error().reason();
+    }
+
+    @Test
+    void abandonsHungLeaderAndDropsItsLateResponse() {
+        var result = call(Retry.ALWAYS);
+
+        leadership = new Leadership.Leader(2, 5);
+        clock.advance(LeaderRetryPolicy.LEADER_CHECK_INTERVAL_MS);
+
+        assertThat(sent).extracting(Sent::nodeId).containsExactly(1, 2);
+        assertThat(sent.getFirst().response).isCancelled();
+        assertThat(result).isNotDone();
+        sent.getLast().response.complete("new");
+        assertThat(result).isCompletedWithValue("new");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void retriesOnNewLeaderAfterNotLeader(Retry retry) {
+        var result = call(retry);
+
+        reject(ErrorReason.NOT_LEADER, 5);
+        clock.advance(1_000);
+        assertThat(sent).as("the metadata is older than the rejection").hasSize(1);
+        leadership = new Leadership.Leader(SELF, 5);
+        clock.advance(LeaderRetryPolicy.POLL_INTERVAL_MS);
+        sent.getLast().response.complete("found");
+
+        assertThat(sent).extracting(Sent::nodeId).containsExactly(1, SELF);
+        assertThat(result).isCompletedWithValue("found");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void retriesRequestThatWasNotSent(Retry retry) {
+        var result = call(retry);
+
+        disconnect(false);
+        clock.advance(100);
+
+        assertThat(sent).hasSize(2);
+        assertThat(result).isNotDone();
+    }
+
+    @Test
+    void retriesFreelyRetriableRequestAfterBrokenConnection() {
+        var _ = call(Retry.ALWAYS);
+
+        disconnect(true);
+        clock.advance(100);
+
+        assertThat(sent).hasSize(2);
+    }
+
+    @Test
+    void doesNotRepeatRequestThatMayHaveBeenApplied() {
+        var broken = call(Retry.IF_NOT_APPLIED);
+        disconnect(true);
+        var hung = call(Retry.IF_NOT_APPLIED);
+
+        leadership = new Leadership.Leader(2, 5);
+        clock.advance(10_000);
+
+        assertThat(sent).extracting(Sent::nodeId).containsExactly(1, 1);
+        assertThat(reason(broken)).isEqualTo(ErrorReason.OUTCOME_UNKNOWN);
+        assertThat(reason(hung)).isEqualTo(ErrorReason.OUTCOME_UNKNOWN);
+    }
+
+    @Test
+    void returnsNonRetriableErrorToCaller() {
+        var result = call(Retry.ALWAYS);
+
+        reject(ErrorReason.OFFSET_OUT_OF_RANGE, 5);
+
+        assertThat(reason(result)).isEqualTo(ErrorReason.OFFSET_OUT_OF_RANGE);
+    }
+
+    @Test
+    void stopsWaitingForLeaderAtCallerDeadline() {
+        leadership = new Leadership.NoLeader(4);
+        var result = call(TestCallers.ANONYMOUS.withDeadline(30), Retry.ALWAYS);
+
+        clock.advance(25);
+        assertThat(result).isNotDone();
+        clock.advance(5);
+
+        assertThat(reason(result)).isEqualTo(ErrorReason.NO_LEADER);
+    }
+
+    @Test
+    void executesForwardedRequestOnceOnThisNode() {
+        var result = call(TestCallers.node(), Retry.ALWAYS);
+
+        reject(ErrorReason.NOT_LEADER, 4);
+
+        assertThat(sent).extracting(Sent::nodeId).containsExactly(SELF);
+        assertThat(reason(result)).isEqualTo(ErrorReason.NOT_LEADER);
+    }
+
+    @Test
+    void cancellationCancelsAttemptAndStopsTimers() {
+        call(Retry.ALWAYS).cancel(false);
+
+        clock.advance(LeaderRetryPolicy.LEADER_CHECK_INTERVAL_MS);
+
+        assertThat(sent.getFirst().response).isCancelled();
+        assertThat(clock.pendingTimers()).isZero();
+    }
+
+    @Test
+    void usesOneTimerForAllRemoteAttemptsAndNoneForLocalOnes() {
+        leadership = new Leadership.Leader(SELF, 4);
+        var _ = call(Retry.ALWAYS);
+        assertThat(clock.pendingTimers()).isZero();
+
+        leadership = new Leadership.Leader(1, 5);
+        IntStream.range(0, 100).forEach(_ -> call(Retry.ALWAYS));
+        assertThat(clock.pendingTimers()).isOne();
+    }
+}

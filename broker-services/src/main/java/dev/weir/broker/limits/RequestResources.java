@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.limits;
+
+import dev.weir.broker.metrics.ForwardedRequestMeters;
+import dev.weir.broker.metrics.RequestMeters;
+import dev.weir.broker.security.RequestContext;
+
+/// Selects the limits, memory budgets and meters of a request by its [RequestContext.Source].
+///
+/// Requests from other nodes have their own budgets, so that two nodes that forward to each other
+/// cannot deadlock. Only the node that the client contacted counts a request, its errors and its
+/// stream.
+///
+/// Thread-safe.
+public final class RequestResources {
+
+    private final ApiLimits clientLimits;
+    private final ApiLimits nodeLimits;
+    private final ListenerMemoryBudgets clientMemory;
+    private final ListenerMemoryBudgets nodeMemory;
+    private final RequestMeters clientMeters;
+    private final RequestMeters forwardedMeters;
+
+    /// @param limits the limits for clients
+    /// @param nodeCreditBytes the credit of a produce stream from another node
+    public RequestResources(
+            ApiLimits limits,
+            long nodeCreditBytes,
+            ListenerMemoryBudgets clientMemory,
+            ListenerMemoryBudgets nodeMemory,
+            RequestMeters meters) {
+        this.clientLimits = limits;
+        this.nodeLimits = limits.forForwarding(nodeCreditBytes);
+        this.clientMemory = clientMemory;
+        this.nodeMemory = nodeMemory;
+        this.clientMeters = meters;
+        this.forwardedMeters = new ForwardedRequestMeters(meters);
+    }
+
+    public ApiLimits limits(RequestContext caller) {
+        return caller.isForwarded() ? nodeLimits : clientLimits;
+    }
+
+    public ListenerMemoryBudgets memory(RequestContext caller) {
+        return caller.isForwarded() ? nodeMemory : clientMemory;
+    }
+
+    public RequestMeters meters(RequestContext caller) {
+        return caller.source() == RequestContext.Source.CLIENT ? clientMeters : forwardedMeters;
+    }
+}

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.routing;
+
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.error.Failures;
+import dev.weir.broker.net.PeerUnavailableException;
+import dev.weir.broker.routing.LeaderRequest.Retry;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.mailbox.SerialExecutor;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.concurrent.CompletableFuture;
+
+/// Executes one [LeaderRequest] on a [Route].
+///
+/// Thread-safe. Events are processed serially, on the threads that report them.
+final class RoutedCall<A> implements Route.Listener {
+
+    private final RequestContext caller;
+    private final Retry retry;
+    private final LeaderRequest<A> request;
+    private final SerialExecutor executor = new SerialExecutor(Runnable::run);
+    private final CompletableFuture<A> result = new CompletableFuture<>();
+    private final Route route;
+    private @Nullable CompletableFuture<A> inFlight;
+
+    RoutedCall(
+            LeaderRouter router,
+            RequestContext caller,
+            RouteTarget target,
+            Retry retry,
+            LeaderRequest<A> request) {
+        this.caller = caller;
+        this.retry = retry;
+        this.request = request;
+        this.route = router.route(caller, target, executor::run, this);
+    }
+
+    CompletableFuture<A> start() {
+        executor.run(route::start);
+        var _ = result.whenComplete((_, _) -> executor.run(this::close));
+        return result;
+    }
+
+    @Override
+    public void onAttempt(Route.Attempt attempt) {
+        CompletableFuture<A> response;
+        try {
+            response =
+                    attempt.isLocal()
+                            ? request.executeLocal()
+                            : request.executeRemote(attempt.nodeId(), caller);
+        } catch (RuntimeException e) {
+            response = CompletableFuture.failedFuture(e);
+        }
+        inFlight = response;
+        var _ =
+                response.whenComplete(
+                        (value, failure) -> executor.run(() -> onResult(attempt, value, failure)));
+    }
+
+    private void onResult(Route.Attempt attempt, A value, @Nullable Throwable failure) {
+        if (!attempt.isCurrent()) {
+            return;
+        }
+        if (failure == null) {
+            route.close();
+            result.complete(value);
+            return;
+        }
+        switch (Failures.unwrap(failure)) {
+            // A stopping node does not stay to wait for its successor.
+            case ApiException e
+                    when attempt.isLocal() && e.error().reason() == ErrorReason.NODE_STOPPING ->
+                    onFailed(e.error());
+            case ApiException e -> attempt.onRejected(e.error());
+            case PeerUnavailableException e when e.isSent() && retry == Retry.IF_NOT_APPLIED ->
+                    onFailed(outcomeUnknown(attempt));
+            case PeerUnavailableException _ -> attempt.onDisconnected();
+            case Throwable unexpected -> onFailed(Failures.toError("a routed request", unexpected));
+        }
+    }
+
+    @Override
+    public void onAbandoned(Route.Attempt attempt) {
+        if (retry == Retry.IF_NOT_APPLIED) {
+            onFailed(outcomeUnknown(attempt));
+        }
+        cancelAttempt();
+    }
+
+    @Override
+    public void onFailed(ApiError error) {
+        route.close();
+        result.completeExceptionally(new ApiException(error));
+    }
+
+    private static ApiError outcomeUnknown(Route.Attempt attempt) {
+        return ApiError.of(
+                ErrorReason.OUTCOME_UNKNOWN,
+                "the request was sent to node "
+                        + attempt.nodeId()
+                        + ", which did not respond; check whether it took effect before you retry");
+    }
+
+    private void close() {
+        route.close();
+        cancelAttempt();
+    }
+
+    private void cancelAttempt() {
+        if (inFlight != null) {
+            inFlight.cancel(false);
+        }
+    }
+}
