@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc;
 
-import dev.weir.broker.grpc.produce.PartitionCountNotifier;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.MemoryBudget;
@@ -9,6 +8,7 @@ import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.limits.RequestResources;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.routing.ForwardingResources;
+import dev.weir.broker.routing.PartitionCountNotifier;
 import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.mailbox.StreamTimer;

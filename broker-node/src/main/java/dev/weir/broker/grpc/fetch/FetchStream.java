@@ -7,7 +7,6 @@ import dev.weir.api.v1.FetchRequest;
 import dev.weir.api.v1.FetchResponse;
 import dev.weir.api.v1.PreferredReadReplica;
 import dev.weir.api.v1.Subscribe;
-import dev.weir.api.v1.TopicPartitions;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.StreamErrors;
@@ -17,12 +16,14 @@ import dev.weir.broker.fetch.StartOffsetResolver;
 import dev.weir.broker.grpc.GrpcReadDependencies;
 import dev.weir.broker.grpc.StreamIdleTimeout;
 import dev.weir.broker.grpc.admin.MetadataImageMessages;
-import dev.weir.broker.grpc.produce.PartitionCountNotifier;
 import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.routing.LeaderErrors;
+import dev.weir.broker.routing.PartitionCountNotifier;
+import dev.weir.broker.routing.PartitionCountNotifier.PartitionCount;
 import dev.weir.broker.routing.ReadBounds;
+import dev.weir.broker.routing.wire.PartitionCountProtos;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.mailbox.SerialExecutor;
 import dev.weir.replica.FetchOutcome;
@@ -359,8 +360,11 @@ final class FetchStream implements StreamObserver<FetchRequest>, OpenStreamRegis
                         .build());
     }
 
-    private void sendPartitionCount(TopicPartitions topic) {
-        send(FetchResponse.newBuilder().setTopicPartitions(topic).build());
+    private void sendPartitionCount(PartitionCount topic) {
+        send(
+                FetchResponse.newBuilder()
+                        .setTopicPartitions(PartitionCountProtos.encode(topic))
+                        .build());
     }
 
     private void send(FetchResponse response) {

@@ -9,6 +9,7 @@ import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.limits.RequestResources;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.produce.ProduceSession;
+import dev.weir.broker.routing.PartitionCountNotifier;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.mailbox.StreamTimer;
 

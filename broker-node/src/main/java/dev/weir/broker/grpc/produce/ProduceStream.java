@@ -8,7 +8,6 @@ import dev.weir.api.v1.ProduceRequest;
 import dev.weir.api.v1.ProduceResponse;
 import dev.weir.api.v1.Receipt;
 import dev.weir.api.v1.RecordPosition;
-import dev.weir.api.v1.TopicPartitions;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.error.StreamErrors;
@@ -19,6 +18,9 @@ import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.limits.OverloadErrors;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.produce.ProduceSession;
+import dev.weir.broker.routing.PartitionCountNotifier;
+import dev.weir.broker.routing.PartitionCountNotifier.PartitionCount;
+import dev.weir.broker.routing.wire.PartitionCountProtos;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.mailbox.SerialExecutor;
@@ -185,11 +187,14 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
     }
 
     /// Sends an unsolicited partition count update, which counts as a pending response.
-    private void sendPartitionCount(TopicPartitions topic) {
+    private void sendPartitionCount(PartitionCount topic) {
         synchronized (this) {
             pendingResponses++;
         }
-        outbox.offer(ProduceResponse.newBuilder().setTopicPartitions(topic).build());
+        outbox.offer(
+                ProduceResponse.newBuilder()
+                        .setTopicPartitions(PartitionCountProtos.encode(topic))
+                        .build());
     }
 
     /// Receives the outcome of one request. Keeps only the fields that the response needs, because

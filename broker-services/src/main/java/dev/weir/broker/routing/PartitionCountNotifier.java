@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.grpc.produce;
+package dev.weir.broker.routing;
 
-import dev.weir.api.v1.TopicPartitions;
-import dev.weir.broker.net.TopicRefs;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.image.TopicImage;
@@ -16,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -39,6 +38,9 @@ public final class PartitionCountNotifier implements ImageListener {
     /// A stream keeps tracking deleted topics, to report their re-creation, as long as it tracks no
     /// more than this many topics.
     private static final int MAX_DELETED_TOPICS = 100;
+
+    /// The number of partitions that a topic had at `metadataOffset`.
+    public record PartitionCount(String topic, UUID topicId, int partitions, long metadataOffset) {}
 
     private final Supplier<ClusterImage> image;
     private final Executor executor;
@@ -82,10 +84,10 @@ public final class PartitionCountNotifier implements ImageListener {
     /// Tracks the topics of one stream.
     public final class Subscriber implements AutoCloseable {
 
-        private final Consumer<TopicPartitions> listener;
+        private final Consumer<PartitionCount> listener;
 
         /// Also guards `isClosed`.
-        private final Map<String, TopicPartitions> lastSent = new HashMap<>();
+        private final Map<String, PartitionCount> lastSent = new HashMap<>();
 
         private boolean isClosed;
 
@@ -93,14 +95,14 @@ public final class PartitionCountNotifier implements ImageListener {
         ///
         /// @param listener receives the notifications, possibly out of order; the highest metadata
         ///   offset is the newest
-        public Subscriber(Consumer<TopicPartitions> listener) {
+        public Subscriber(Consumer<PartitionCount> listener) {
             this.listener = listener;
         }
 
         /// Starts tracking a topic that the client believes to have `partitions` partitions.
         /// Notifies it immediately if that is wrong.
         public void track(String topic, int partitions) {
-            TopicPartitions current;
+            PartitionCount current;
             synchronized (lastSent) {
                 // A request may still be in progress after its stream has ended.
                 if (isClosed || lastSent.containsKey(topic)) {
@@ -113,16 +115,16 @@ public final class PartitionCountNotifier implements ImageListener {
                 if (found == null) {
                     return;
                 }
-                current = toMessage(found, newest.offset());
+                current = countOf(found, newest.offset());
                 lastSent.put(topic, current);
             }
-            if (current.getPartitions() != partitions) {
+            if (current.partitions() != partitions) {
                 listener.accept(current);
             }
         }
 
         private void checkForChanges() {
-            var updates = new ArrayList<TopicPartitions>();
+            var updates = new ArrayList<PartitionCount>();
             synchronized (lastSent) {
                 var newest = image.get();
                 boolean isFull = lastSent.size() > MAX_DELETED_TOPICS;
@@ -133,7 +135,7 @@ public final class PartitionCountNotifier implements ImageListener {
                     if (found == null && isFull) {
                         entries.remove();
                     } else if (found != null && !isSame(found, previous)) {
-                        var current = toMessage(found, newest.offset());
+                        var current = countOf(found, newest.offset());
                         entry.setValue(current);
                         updates.add(current);
                     }
@@ -151,17 +153,13 @@ public final class PartitionCountNotifier implements ImageListener {
         }
     }
 
-    private static boolean isSame(TopicImage topic, TopicPartitions previous) {
-        return topic.partitions().size() == previous.getPartitions()
-                && TopicRefs.bytes(topic.topicId()).equals(previous.getTopicId());
+    private static boolean isSame(TopicImage topic, PartitionCount previous) {
+        return topic.partitions().size() == previous.partitions()
+                && topic.topicId().equals(previous.topicId());
     }
 
-    private static TopicPartitions toMessage(TopicImage topic, long metadataOffset) {
-        return TopicPartitions.newBuilder()
-                .setTopic(topic.name())
-                .setTopicId(TopicRefs.bytes(topic.topicId()))
-                .setPartitions(topic.partitions().size())
-                .setMetadataOffset(metadataOffset)
-                .build();
+    private static PartitionCount countOf(TopicImage topic, long metadataOffset) {
+        return new PartitionCount(
+                topic.name(), topic.topicId(), topic.partitions().size(), metadataOffset);
     }
 }
