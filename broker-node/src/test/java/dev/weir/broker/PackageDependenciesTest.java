@@ -54,23 +54,26 @@ class PackageDependenciesTest {
                     "dns: metadata",
                     "replication: limits metrics net GRPC",
                     "routing: error limits net security GRPC",
+                    // The runtime of coordinators, which knows none of the services that use it.
+                    "coordinator: metadata",
                     // Services.
                     "produce: error limits metrics routing security",
                     "fetch: error limits routing security",
                     "admin: config error limits metadata metrics problem routing security",
-                    "group: error limits metadata routing security",
+                    "group: coordinator error limits metadata routing security",
                     "resend: error fetch",
-                    "explain: group",
+                    "explain: coordinator group",
                     "status: admin error explain group limits metadata metrics problem routing"
                             + " security",
                     "health: admin explain group metadata problem security status",
                     "reassignment: admin error explain metadata security status",
                     // Protocol adapters.
-                    "grpc: admin config error explain fetch group health limits metadata metrics"
-                            + " net problem produce reassignment routing security status GRPC",
+                    "grpc: admin config coordinator error explain fetch group health limits"
+                            + " metadata metrics net problem produce reassignment routing security"
+                            + " status GRPC",
                     "console: error fetch limits metadata net resend security GRPC",
-                    "kafka: admin config dns error explain fetch group limits metadata metrics net"
-                            + " produce reassignment routing security");
+                    "kafka: admin config coordinator dns error explain fetch group limits metadata"
+                            + " metrics net produce reassignment routing security");
 
     private static Map<String, Set<String>> rows(String... rows) {
         return Arrays.stream(rows)

@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import java.util.ArrayList;
 import java.util.List;
 
 /// Counts the faults and events that occurred in a [ClassicGroupSimulation] run.
-final class ClassicGroupCounters extends SimulationCounters {
+final class ClassicGroupCounters extends CoordinatorCounters {
 
-    long coordinators;
     long partialWrites;
     long generations;
     long commits;
@@ -17,8 +15,7 @@ final class ClassicGroupCounters extends SimulationCounters {
 
     @Override
     List<String> missingEvents() {
-        var missing = new ArrayList<String>();
-        requireNonZero(missing, "coordinator failover", coordinators);
+        var missing = super.missingEvents();
         requireNonZero(missing, "partially written generation", partialWrites);
         requireNonZero(missing, "generation", generations);
         requireNonZero(missing, "commit", commits);

@@ -1,20 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import dev.weir.broker.group.CoordinatorResponseListener;
 import dev.weir.broker.group.classic.core.ClassicResponse;
 import dev.weir.broker.group.core.CommittedOffset;
-import dev.weir.broker.group.core.CoordinatorTimestamp;
 import dev.weir.broker.group.core.GroupCoordinatorSettings;
-import dev.weir.broker.group.core.GroupCoordinatorShard;
 import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupEvent;
+import dev.weir.broker.group.core.GroupSnapshot;
 import dev.weir.broker.group.core.GroupStateRecord;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.MetadataRecord;
-import dev.weir.metadata.record.PartitionCreated;
-import dev.weir.metadata.record.PartitionState;
-import dev.weir.metadata.record.TopicCreated;
 
 import org.jspecify.annotations.Nullable;
 
@@ -38,49 +33,44 @@ import java.util.function.LongFunction;
 /// - `M`: a new coordinator recovers every generation in which a member received its assignment.
 /// - `L`: some time after the last fault, each partition has exactly one consumer, and all members
 ///   are in the same generation.
-final class ClassicGroupSimulation {
+final class ClassicGroupSimulation extends CoordinatorSimulation {
 
     static final String GROUP = "g";
     static final int PARTITIONS = 5;
-    private static final UUID TOPIC = new UUID(7, 7);
+    private static final UUID TOPIC = SimGroupMetadata.topicId(1);
     private static final GroupCoordinatorSettings SETTINGS =
             new GroupCoordinatorSettings(2_000, 200, 100, 1_000_000_000L, 2_000, 100, 300);
     private static final long HEAL_AT_MS = 15_000;
     private static final long END_MS = 27_000;
 
-    private final SimulationEngine engine;
     private final ClassicGroupCounters counters = new ClassicGroupCounters();
-    private final ClusterImage image;
+    private final SimOffsetsLog.Plan logPlan;
+    private final SimCoordinatorNode node;
     private final List<SimClassicMember> members = new ArrayList<>();
-    private final List<GroupStateRecord> log = new ArrayList<>();
     private final Map<TopicIdPartition, CommittedOffset> committed = new HashMap<>();
-    private final Map<Long, Consumer<GroupEffect>> waiting = new HashMap<>();
-    private GroupCoordinatorShard shard = new GroupCoordinatorShard(SETTINGS);
-    private List<GroupStateRecord> pending = List.of();
     private long calls;
-    private int epoch;
     private int highestSyncedGeneration;
-    private boolean isFaulty = true;
+
+    /// Whether the committed log ends with member records that no generation record follows.
+    private boolean isGenerationIncomplete;
 
     static SimulationResult run(long seed, boolean isTracing) {
         return new ClassicGroupSimulation(seed, isTracing).run(seed);
     }
 
     private ClassicGroupSimulation(long seed, boolean isTracing) {
-        engine = new SimulationEngine(seed, isTracing);
-        var records = new ArrayList<MetadataRecord>();
-        records.add(new TopicCreated(TOPIC, "t"));
-        for (int i = 0; i < PARTITIONS; i++) {
-            records.add(new PartitionCreated(TOPIC, i, onNode(1)));
-        }
-        image = ClusterImage.EMPTY.with(records);
+        super(seed, isTracing);
+        // Mostly small batches, so that a failover often interrupts the records of a generation.
+        logPlan =
+                new SimOffsetsLog.Plan(
+                        engine.pick(50, 200),
+                        engine.pick(100, 250, 250, 1 << 20),
+                        engine.pick(0, 3, 10));
+        node = new SimCoordinatorNode(this, 1);
+        nodes().add(node);
         for (int i = 0; i < 2 + engine.nextInt(3); i++) {
             members.add(new SimClassicMember(this, "p" + i));
         }
-    }
-
-    private static PartitionState onNode(int node) {
-        return PartitionState.builder(List.of(node), List.of(new UUID(0, node))).build();
     }
 
     static TopicIdPartition partition(int number) {
@@ -90,9 +80,10 @@ final class ClassicGroupSimulation {
     private SimulationResult run(long seed) {
         @Nullable InvariantViolation violation = null;
         try {
-            shard.onLoaded(image, time());
+            metadata().start(node.id());
+            metadata().create("t", PARTITIONS);
+            node.start();
             members.forEach(member -> engine.schedule(engine.nextInt(500), "start", member::start));
-            engine.schedule(50, "tick", this::tick);
             engine.schedule(1_000, "fault", this::injectRandomFault);
             engine.schedule(HEAL_AT_MS, "heal", this::heal);
             while (engine.step(END_MS)) {
@@ -117,16 +108,14 @@ final class ClassicGroupSimulation {
                 trace);
     }
 
-    SimulationEngine engine() {
-        return engine;
-    }
-
+    @Override
     ClassicGroupCounters counters() {
         return counters;
     }
 
-    private CoordinatorTimestamp time() {
-        return new CoordinatorTimestamp(engine.nowMs(), 1_700_000_000_000L + engine.nowMs());
+    @Override
+    SimOffsetsLog.Plan logPlan() {
+        return logPlan;
     }
 
     /// Sends a request to the coordinator. The request or its response may be lost.
@@ -137,81 +126,70 @@ final class ClassicGroupSimulation {
             LongFunction<GroupEvent> request,
             Consumer<GroupEffect> callback) {
         long call = ++calls;
-        if (isFaulty && engine.chance(30)) {
+        if (isFaulty() && engine.chance(30)) {
             counters.lost++;
             return call;
         }
-        boolean isResponseLost = isFaulty && engine.chance(30);
-        engine.schedule(
+        boolean isResponseLost = isFaulty() && engine.chance(30);
+        var listener =
+                new CoordinatorResponseListener() {
+                    @Override
+                    public void onEffect(GroupEffect response) {
+                        trackSyncedGeneration(response);
+                        if (engine.isTracing()) {
+                            engine.trace(response.toString());
+                        }
+                        if (!isResponseLost) {
+                            engine.scheduleOn(
+                                    sender,
+                                    1 + engine.nextInt(30),
+                                    "response",
+                                    () -> callback.accept(response));
+                        }
+                    }
+
+                    @Override
+                    public void onNotCoordinator() {
+                        // The member's request timeout makes it try again.
+                    }
+                };
+        engine.scheduleOn(
+                node,
                 1 + engine.nextInt(30),
                 "request",
-                () -> {
-                    waiting.put(
-                            call,
-                            response -> {
-                                if (!isResponseLost) {
-                                    engine.scheduleOn(
-                                            sender,
-                                            1 + engine.nextInt(30),
-                                            "response",
-                                            () -> callback.accept(response));
-                                }
-                            });
-                    applyOutput(shard.handle(GROUP, request.apply(call), time()));
-                });
+                () -> node.submit(GROUP, call, request.apply(call), listener));
         return call;
     }
 
-    private void applyOutput(GroupCoordinatorShard.Output output) {
-        for (var effect : output.effects()) {
-            trackSyncedGeneration(effect);
-            var listener = waiting.remove(effect.recipient());
-            if (listener != null) {
-                engine.trace(effect.toString());
-                listener.accept(effect);
-            }
+    @Override
+    void onCommitted(GroupStateRecord record, boolean isLast) {
+        isGenerationIncomplete =
+                record instanceof GroupStateRecord.ClassicMemberSaved
+                        || record instanceof GroupStateRecord.ClassicMemberRemoved;
+        if (isGenerationIncomplete && isLast && isFaulty() && engine.chance(150)) {
+            engine.schedule(0, "fault", () -> metadata().lead(node.id()));
         }
-        if (!output.records().isEmpty()) {
-            pending = output.records();
-            int inEpoch = epoch;
-            engine.schedule(
-                    1 + engine.nextInt(isFaulty ? 200 : 5),
-                    "committed",
-                    () -> {
-                        if (epoch == inEpoch) {
-                            persist(pending);
-                            pending = List.of();
-                            applyOutput(shard.onCommitted(time()));
-                        }
-                    });
+        if (record instanceof GroupStateRecord.GenerationRemoved) {
+            // All members have left and the group is deleted, so generations start again.
+            highestSyncedGeneration = 0;
         }
-    }
-
-    private void persist(List<GroupStateRecord> records) {
-        for (var record : records) {
-            log.add(record);
-            if (record instanceof GroupStateRecord.GenerationRemoved) {
-                // All members have left and the group is deleted, so generations start again.
-                highestSyncedGeneration = 0;
+        if (record instanceof GroupStateRecord.OffsetSaved(_, var partition, var offset)) {
+            var before = committed.put(partition, offset);
+            boolean wentBackwards =
+                    before != null
+                            && offset.offset() < before.offset()
+                            && !offset.metadata().equals(before.metadata());
+            if (wentBackwards) {
+                throw new InvariantViolation(
+                        "K",
+                        "the committed offset of "
+                                + partition
+                                + " went back from "
+                                + before
+                                + " to "
+                                + offset);
             }
-            if (record instanceof GroupStateRecord.OffsetSaved(_, var partition, var offset)) {
-                var before = committed.put(partition, offset);
-                boolean wentBackwards =
-                        before != null
-                                && offset.offset() < before.offset()
-                                && !offset.metadata().equals(before.metadata());
-                if (wentBackwards) {
-                    throw new InvariantViolation(
-                            "K",
-                            "the committed offset of "
-                                    + partition
-                                    + " went back from "
-                                    + before
-                                    + " to "
-                                    + offset);
-                }
-                counters.commits++;
-            }
+            counters.commits++;
         }
     }
 
@@ -223,42 +201,34 @@ final class ClassicGroupSimulation {
         }
     }
 
-    private void tick() {
-        engine.schedule(50, "tick", this::tick);
-        if (shard.deadlineMs() <= engine.nowMs()) {
-            applyOutput(shard.tick(time()));
-        }
-    }
-
     private void injectRandomFault() {
-        if (!isFaulty) {
+        if (!isFaulty()) {
             return;
         }
         engine.schedule(1 + engine.nextInt(900), "fault", this::injectRandomFault);
         var member = members.get(engine.nextInt(members.size()));
         switch (engine.nextInt(4)) {
-            case 0 -> failOver();
+            case 0 -> metadata().lead(node.id());
             case 1 -> member.crash();
             default -> member.pause(engine.nextInt(4_000));
         }
     }
 
-    /// Fails over to a new coordinator, which replays the log. A random prefix of the pending
-    /// records survives.
-    private void failOver() {
-        int survived = engine.nextInt(pending.size() + 1);
-        counters.coordinators++;
-        counters.partialWrites += survived > 0 && survived < pending.size() ? 1 : 0;
-        engine.trace("coordinator failover; kept " + survived + " of " + pending);
-        persist(pending.subList(0, survived));
-        pending = List.of();
-        epoch++;
-        waiting.clear();
-        shard = new GroupCoordinatorShard(SETTINGS);
-        log.forEach(shard::replay);
-        applyOutput(shard.onLoaded(image, time()));
+    @Override
+    ObservedGroupShard newShard(int leaderEpoch) {
+        return new ObservedGroupShard(SETTINGS) {
+            @Override
+            void afterLoad() {
+                counters.coordinators++;
+                counters.partialWrites += isGenerationIncomplete ? 1 : 0;
+                checkRecovered(groups());
+            }
+        };
+    }
+
+    private void checkRecovered(List<GroupSnapshot> groups) {
         int known =
-                shard.groups().stream()
+                groups.stream()
                         .mapToInt(group -> group.classic().generation().number())
                         .max()
                         .orElse(0);
@@ -272,9 +242,10 @@ final class ClassicGroupSimulation {
         }
     }
 
-    private void heal() {
+    @Override
+    void heal() {
         engine.trace("HEAL");
-        isFaulty = false;
+        super.heal();
         members.forEach(SimClassicMember::heal);
     }
 

@@ -28,14 +28,6 @@ final class GroupMutations {
                                     "entry != null")
                             .withLikelySeed(35),
                     inGroup(
-                            "members are notified of changes that are not yet committed",
-                            "O K",
-                            "GroupCoordinatorShard",
-                            "        inFlight = result;\n"
-                                    + "        return new Output(records, List.of());",
-                            "        inFlight = new CoordinatorResult();\n"
-                                + "        return new Output(records, result.onCommitted(time));"),
-                    inGroup(
                             "a new coordinator does not wait for members to reconnect",
                             "P",
                             "ConsumerGroup",

@@ -2,6 +2,7 @@
 package dev.weir.sim;
 
 import dev.weir.broker.group.core.AssignmentStrategy;
+import dev.weir.broker.group.core.GroupStateRecord;
 import dev.weir.broker.group.core.GroupSubscription;
 
 import org.jspecify.annotations.Nullable;
@@ -12,21 +13,16 @@ import java.util.TreeSet;
 
 /// Simulates consumer groups for one seed. The real coordinator runs on several nodes over a model
 /// of the offsets log. Members use the real client core, a plain gRPC stub, or KIP-848 heartbeats.
-final class GroupSimulation {
+final class GroupSimulation extends CoordinatorSimulation {
 
     static final List<String> TOPICS = List.of("a", "b", "c");
 
-    private final SimulationEngine engine;
     private final GroupSimulationPlan plan;
     private final GroupSimulationCounters counters = new GroupSimulationCounters();
     private final GroupInvariantChecker checker;
-    private final SimOffsetsLog log;
-    private final SimGroupMetadata metadata;
-    private final List<SimCoordinatorNode> nodes = new ArrayList<>();
     private final List<SimGroupClient> clients = new ArrayList<>();
     private final List<SimGroupStream> streams = new ArrayList<>();
     private long lastNumber;
-    private boolean isFaulty = true;
 
     /// Runs a seed to its end or to the first invariant violation.
     static SimulationResult run(long seed, boolean isTracing) {
@@ -34,13 +30,11 @@ final class GroupSimulation {
     }
 
     private GroupSimulation(long seed, boolean isTracing) {
-        engine = new SimulationEngine(seed, isTracing);
+        super(seed, isTracing);
         plan = GroupSimulationPlan.random(engine);
         checker = new GroupInvariantChecker(this);
-        log = new SimOffsetsLog(this);
-        metadata = new SimGroupMetadata(this);
         for (int id = 1; id <= plan.nodes(); id++) {
-            nodes.add(new SimCoordinatorNode(this, id));
+            nodes().add(new SimCoordinatorNode(this, id));
         }
         for (int group = 0; group < plan.groups(); group++) {
             var name = "g" + group;
@@ -77,10 +71,10 @@ final class GroupSimulation {
     private SimulationResult run(long seed) {
         @Nullable InvariantViolation violation = null;
         try {
-            metadata.start(1);
-            metadata.create("a", 1 + engine.nextInt(6));
-            metadata.create("b", 1 + engine.nextInt(3));
-            nodes.forEach(SimCoordinatorNode::start);
+            metadata().start(1);
+            metadata().create("a", 1 + engine.nextInt(6));
+            metadata().create("b", 1 + engine.nextInt(3));
+            nodes().forEach(SimCoordinatorNode::start);
             for (var client : clients) {
                 engine.schedule(engine.nextInt(1_000), "start", client::start);
             }
@@ -107,14 +101,11 @@ final class GroupSimulation {
                 trace);
     }
 
-    SimulationEngine engine() {
-        return engine;
-    }
-
     GroupSimulationPlan plan() {
         return plan;
     }
 
+    @Override
     GroupSimulationCounters counters() {
         return counters;
     }
@@ -123,16 +114,19 @@ final class GroupSimulation {
         return checker;
     }
 
-    SimOffsetsLog log() {
-        return log;
+    @Override
+    SimOffsetsLog.Plan logPlan() {
+        return plan.log();
     }
 
-    SimGroupMetadata metadata() {
-        return metadata;
+    @Override
+    ObservedGroupShard newShard(int leaderEpoch) {
+        return new CheckedGroupShard(this, leaderEpoch);
     }
 
-    List<SimCoordinatorNode> nodes() {
-        return nodes;
+    @Override
+    void onCommitted(GroupStateRecord record, boolean isLast) {
+        checker.onCommitted(record, isLast);
     }
 
     List<SimGroupClient> clients() {
@@ -149,35 +143,18 @@ final class GroupSimulation {
         return ++lastNumber;
     }
 
-    long wallMs() {
-        return 1_700_000_000_000L + engine.nowMs();
-    }
-
-    boolean isFaulty() {
-        return isFaulty;
-    }
-
-    /// Stops fault injection.
-    void heal() {
-        isFaulty = false;
-    }
-
-    /// Returns the current maximum append latency, in milliseconds.
-    int appendMs() {
-        return isFaulty ? plan.appendMs() : 4;
-    }
-
     int latePerMille() {
-        return isFaulty ? plan.latePerMille() : 0;
+        return isFaulty() ? plan.latePerMille() : 0;
     }
 
     /// Returns the coordinator according to a random node, or `null` if that node is down or has no
     /// metadata yet.
     @Nullable SimCoordinatorNode coordinator() {
-        var node = nodes.get(engine.nextInt(nodes.size()));
+        var node = nodes().get(engine.nextInt(nodes().size()));
         if (!node.isUp() || node.image().offset() == 0) {
             return null;
         }
-        return nodes.get(SimGroupMetadata.groupsPartition(node.image()).leader().orElseThrow() - 1);
+        return nodes().get(
+                        SimGroupMetadata.groupsPartition(node.image()).leader().orElseThrow() - 1);
     }
 }

@@ -1,18 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import java.util.ArrayList;
 import java.util.List;
 
 /// Counts the events in a run of [GroupSimulation].
-final class GroupSimulationCounters extends SimulationCounters {
+final class GroupSimulationCounters extends CoordinatorCounters {
 
-    long elections;
-    long coordinators;
-    long tailsKept;
-    long tailsLost;
-    long appendsByDeposedCoordinator;
-    long compactedRecords;
     long lateJoins;
     long brokenStreams;
     long rejectedMembers;
@@ -31,11 +24,7 @@ final class GroupSimulationCounters extends SimulationCounters {
 
     @Override
     List<String> missingEvents() {
-        var missing = new ArrayList<String>();
-        requireNonZero(missing, "coordinator change", coordinators);
-        requireNonZero(missing, "lost tail", tailsLost);
-        requireNonZero(missing, "kept tail", tailsKept);
-        requireNonZero(missing, "append by a deposed coordinator", appendsByDeposedCoordinator);
+        var missing = super.missingEvents();
         requireNonZero(missing, "compacted record", compactedRecords);
         requireNonZero(missing, "revocation", revocations);
         requireNonZero(missing, "seek back", seeksBack);

@@ -14,8 +14,7 @@ import dev.weir.broker.group.core.GroupCoordinatorSettings;
 /// @param settings the coordinators' settings
 /// @param rebalanceMs the time that a member has to release revoked partitions
 /// @param commitMs the time for which a consumer retries a commit
-/// @param appendMs the maximum time to commit an append to the offsets log
-/// @param batchRecords the maximum number of records in one batch of the offsets log
+/// @param log the latency and failures of the offsets log
 /// @param delayMs the maximum delay of a message
 /// @param latePerMille the rate of joins that are delayed by 3 to 8 seconds, so that their client
 ///   may have timed out
@@ -42,8 +41,7 @@ record GroupSimulationPlan(
         GroupCoordinatorSettings settings,
         int rebalanceMs,
         int commitMs,
-        int appendMs,
-        int batchRecords,
+        SimOffsetsLog.Plan log,
         int delayMs,
         int latePerMille,
         int faultMs,
@@ -88,8 +86,10 @@ record GroupSimulationPlan(
                         0),
                 engine.pick(800, 2_500),
                 engine.pick(2_000, 30_000),
-                engine.pick(4, 20, 200),
-                engine.pick(1, 2, 1_000, 1_000),
+                new SimOffsetsLog.Plan(
+                        engine.pick(4, 20, 200),
+                        engine.pick(100, 250, 1 << 20, 1 << 20),
+                        engine.pick(0, 0, 3, 10)),
                 engine.pick(2, 10, 60),
                 engine.pick(0, 0, 100),
                 engine.pick(150, 400, 1_000),

@@ -24,6 +24,8 @@ record Mutation(
 
     private static final String GROUP = "broker-services/src/main/java/dev/weir/broker/group/core/";
 
+    private static final String COORDINATOR =
+            "broker-services/src/main/java/dev/weir/broker/coordinator/";
     private static final String CLASSIC =
             "broker-services/src/main/java/dev/weir/broker/group/classic/core/";
 
@@ -54,6 +56,12 @@ record Mutation(
     static Mutation inClassic(
             String name, String invariants, String type, String original, String replacement) {
         return new Mutation(name, invariants, CLASSIC + type + ".java", original, replacement);
+    }
+
+    /// Returns a mutation of the coordinator runtime.
+    static Mutation inCoordinator(
+            String name, String invariants, String type, String original, String replacement) {
+        return new Mutation(name, invariants, COORDINATOR + type + ".java", original, replacement);
     }
 
     /// Returns a mutation of the client core.

@@ -47,6 +47,7 @@ class MutationTest {
             search.accept(SimulationScenario.CLUSTER, NodeIdentityMutations.QUICK);
             search.accept(SimulationScenario.CLUSTER, ReassignmentMutations.QUICK);
             search.accept(SimulationScenario.GROUPS, GroupMutations.QUICK);
+            search.accept(SimulationScenario.GROUPS, CoordinatorMutations.QUICK);
             search.accept(SimulationScenario.CLASSIC, ClassicGroupMutations.QUICK);
             search.accept(SimulationScenario.FORWARDING, ForwardingMutations.QUICK);
             search.accept(SimulationScenario.SEARCHES, LeaderSearchMutations.QUICK);

@@ -1,23 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import dev.weir.broker.coordinator.CoordinatorEnvironment;
+import dev.weir.broker.coordinator.CoordinatorRuntime;
+import dev.weir.broker.coordinator.CoordinatorTopic;
+import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.broker.group.CoordinatorResponseListener;
+import dev.weir.broker.group.GroupCoordinator;
+import dev.weir.broker.group.core.GroupCoordinatorShard.Input;
+import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupEvent;
+import dev.weir.broker.group.core.GroupStateRecord;
+import dev.weir.broker.group.wire.GroupStateRecordCodec;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.replica.Partition;
 
 import org.jspecify.annotations.Nullable;
 
-/// A node in [GroupSimulation] that stands in for `GroupCoordinator`. It receives metadata with a
-/// delay, and coordinates the groups while its image shows it as the leader of the offsets
-/// partition.
-final class SimCoordinatorNode implements SimulationEngine.Process {
+import java.util.Objects;
+import java.util.Optional;
 
-    private static final int TICK_MS = 100;
+/// A node in a [CoordinatorSimulation]. It is the environment of a real [CoordinatorRuntime], and
+/// receives metadata with a delay.
+final class SimCoordinatorNode implements SimulationEngine.Process, CoordinatorEnvironment {
 
     /// The interval between checks for expired offsets.
     private static final int EXPIRY_MS = 1_000;
 
-    private final GroupSimulation simulation;
+    private final CoordinatorSimulation simulation;
     private final SimulationEngine engine;
     private final int id;
     private long runId;
@@ -25,10 +36,12 @@ final class SimCoordinatorNode implements SimulationEngine.Process {
     private long pausedUntilMs;
     private long metadataBlockedUntilMs;
     private ClusterImage image = ClusterImage.EMPTY;
-    private @Nullable SimShardRuntime shardRuntime;
-    private boolean isTicking;
 
-    SimCoordinatorNode(GroupSimulation simulation, int id) {
+    /// The runtime of the current run, or of the last one while the node is down.
+    private @Nullable CoordinatorRuntime<ObservedGroupShard, Input, GroupEffect, GroupStateRecord>
+            runtime;
+
+    SimCoordinatorNode(CoordinatorSimulation simulation, int id) {
         this.simulation = simulation;
         this.engine = simulation.engine();
         this.id = id;
@@ -57,20 +70,42 @@ final class SimCoordinatorNode implements SimulationEngine.Process {
         return runId > 0;
     }
 
-    ClusterImage image() {
+    @Override
+    public void schedule(long delayMs, Runnable task) {
+        engine.scheduleOn(this, delayMs, "coordinator task", task);
+    }
+
+    @Override
+    public CoordinatorTimestamp now() {
+        return new CoordinatorTimestamp(engine.nowMs(), simulation.wallMs());
+    }
+
+    @Override
+    public ClusterImage image() {
         return image;
     }
 
-    /// Returns the shard that this node is loading or coordinating, or `null` if it is not the
-    /// leader.
-    @Nullable SimShardRuntime shardRuntime() {
-        return shardRuntime;
+    @Override
+    public Optional<Partition> replica(TopicIdPartition partition) {
+        return Optional.of(new SimOffsetsReplica(partition, simulation.log(), this));
     }
 
     void start() {
         if (runId == 0) {
             runId = ++startCount;
-            engine.scheduleOn(this, EXPIRY_MS, "expiry", this::expire);
+            var definition =
+                    new CoordinatorRuntime.Definition<>(
+                            GroupCoordinator.OFFSETS_TOPIC,
+                            new GroupStateRecordCodec(),
+                            _ ->
+                                    simulation.newShard(
+                                            SimGroupMetadata.groupsPartition(image).leaderEpoch()),
+                            (GroupEffect effect) -> {
+                                throw new InvariantViolation(
+                                        "BROKEN", effect + " has no recipient");
+                            },
+                            EXPIRY_MS);
+            runtime = new CoordinatorRuntime<>(id, definition, this);
             deliverImage(simulation.metadata().latest());
         }
     }
@@ -80,8 +115,6 @@ final class SimCoordinatorNode implements SimulationEngine.Process {
         image = ClusterImage.EMPTY;
         pausedUntilMs = 0;
         metadataBlockedUntilMs = 0;
-        shardRuntime = null;
-        isTicking = false;
     }
 
     void pause(int ms) {
@@ -110,61 +143,18 @@ final class SimCoordinatorNode implements SimulationEngine.Process {
     private void onImage(ClusterImage next) {
         if (next.offset() > image.offset() && engine.nowMs() >= metadataBlockedUntilMs) {
             image = next;
-            follow();
-        }
-    }
-
-    private void follow() {
-        var state = SimGroupMetadata.groupsPartition(image);
-        boolean isLeader = state.isLedBy(id);
-        boolean isCurrent = shardRuntime != null && shardRuntime.epoch() == state.leaderEpoch();
-        if (!isLeader || !isCurrent) {
-            if (shardRuntime != null) {
-                shardRuntime.end();
-                shardRuntime = null;
-            }
-            if (isLeader) {
-                shardRuntime = new SimShardRuntime(simulation, this, state.leaderEpoch());
-                shardRuntime.start();
-            }
-        }
-        if (shardRuntime != null) {
-            shardRuntime.follow(image);
+            Objects.requireNonNull(runtime).onSnapshot(image);
         }
     }
 
     /// Passes an event to the coordinator, or tells the listener that this node is not the
     /// coordinator.
     void submit(String group, long number, GroupEvent event, CoordinatorResponseListener listener) {
-        if (shardRuntime != null && shardRuntime.isCoordinating()) {
-            shardRuntime.submit(group, number, event, listener);
-            tickLater();
-        } else {
-            listener.onNotCoordinator();
-        }
-    }
-
-    private void tickLater() {
-        if (!isTicking) {
-            isTicking = true;
-            engine.scheduleOn(this, TICK_MS, "tick", this::tick);
-        }
-    }
-
-    private void tick() {
-        isTicking = false;
-        if (shardRuntime != null && shardRuntime.deadlineMs() <= engine.nowMs()) {
-            shardRuntime.tick();
-        }
-        if (shardRuntime != null && shardRuntime.deadlineMs() < Long.MAX_VALUE) {
-            tickLater();
-        }
-    }
-
-    private void expire() {
-        engine.scheduleOn(this, EXPIRY_MS, "expiry", this::expire);
-        if (shardRuntime != null) {
-            shardRuntime.tick();
-        }
+        Objects.requireNonNull(runtime)
+                .submit(
+                        topic -> CoordinatorTopic.partitionOf(group, topic),
+                        number,
+                        new Input(group, event),
+                        listener);
     }
 }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.group.OffsetsTopic;
+import static dev.weir.broker.group.GroupCoordinator.OFFSETS_TOPIC;
+
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
@@ -21,11 +22,11 @@ final class SimGroupMetadata {
 
     private static final UUID GROUPS = new UUID(0, 1);
 
-    private final GroupSimulation simulation;
+    private final CoordinatorSimulation simulation;
     private ClusterImage latest = ClusterImage.EMPTY;
     private int topicsCreated;
 
-    SimGroupMetadata(GroupSimulation simulation) {
+    SimGroupMetadata(CoordinatorSimulation simulation) {
         this.simulation = simulation;
     }
 
@@ -42,9 +43,9 @@ final class SimGroupMetadata {
     void start(int leader) {
         change(
                 List.of(
-                        new TopicCreated(GROUPS, OffsetsTopic.NAME),
+                        new TopicCreated(GROUPS, OFFSETS_TOPIC.name()),
                         new PartitionCreated(GROUPS, 0, state(leader, 0, 0))));
-        simulation.log().changeLeader(0);
+        simulation.log().changeLeader(leader, 0);
     }
 
     /// Makes a node the leader of the offsets partition in a new epoch. It may be the current
@@ -54,11 +55,16 @@ final class SimGroupMetadata {
         int epoch = before.leaderEpoch() + 1;
         simulation.counters().elections++;
         simulation.engine().trace("node " + leader + " leads in epoch " + epoch);
-        simulation.log().changeLeader(epoch);
+        simulation.log().changeLeader(leader, epoch);
         change(
                 List.of(
                         PartitionChanged.to(
                                 GROUPS, 0, state(leader, epoch, before.partitionEpoch() + 1))));
+    }
+
+    /// Returns the id of the `number`th topic that is created, counting from 1.
+    static UUID topicId(int number) {
+        return new UUID(1, number);
     }
 
     /// Creates a topic, first deleting any existing topic with that name.
@@ -67,7 +73,7 @@ final class SimGroupMetadata {
         latest.topics()
                 .topic(name)
                 .ifPresent(before -> records.add(new TopicDeleted(before.topicId())));
-        var topicId = new UUID(1, ++topicsCreated);
+        var topicId = topicId(++topicsCreated);
         records.add(new TopicCreated(topicId, name));
         for (int partition = 0; partition < partitions; partition++) {
             records.add(new PartitionCreated(topicId, partition, state(1, 0, 0)));
@@ -97,7 +103,7 @@ final class SimGroupMetadata {
     private PartitionState state(int leader, int leaderEpoch, int partitionEpoch) {
         var nodes = new ArrayList<Integer>();
         var directories = new ArrayList<UUID>();
-        for (int node = 1; node <= simulation.plan().nodes(); node++) {
+        for (int node = 1; node <= simulation.nodes().size(); node++) {
             nodes.add(node);
             directories.add(new UUID(2, node));
         }

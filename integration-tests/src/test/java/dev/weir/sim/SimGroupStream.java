@@ -94,6 +94,9 @@ final class SimGroupStream implements CoordinatorResponseListener {
 
     @Override
     public void onEffect(GroupEffect effect) {
+        if (engine.isTracing() && !(effect instanceof GroupEffect.StreamCommitResponse)) {
+            engine.trace(effect.toString());
+        }
         if (effect instanceof GroupEffect.StreamEnded(_, var reason)) {
             end(reason);
         } else if (effect instanceof GroupEffect.MemberLeft) {

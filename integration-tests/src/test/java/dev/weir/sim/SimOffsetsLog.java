@@ -2,26 +2,43 @@
 package dev.weir.sim;
 
 import dev.weir.broker.group.core.GroupStateRecord;
+import dev.weir.record.Record;
+import dev.weir.record.RecordBatch;
+import dev.weir.record.RecordReader;
+import dev.weir.replica.FetchListener;
+import dev.weir.replica.FetchOutcome;
+import dev.weir.replica.ListOffsetsOutcome;
+import dev.weir.replica.ProduceListener;
+import dev.weir.replica.core.Durability;
+import dev.weir.replica.core.NotLeaderHint;
+import dev.weir.replica.core.ProduceOutcome;
+import dev.weir.replica.core.ProduceReceipt;
 
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
+import java.util.OptionalLong;
 
 /// Models the offsets partition in which the coordinator stores its groups: a committed prefix, and
 /// an uncommitted tail that the next leader may or may not have.
 final class SimOffsetsLog {
 
+    /// The parameters of the log in one run.
+    ///
+    /// @param appendMs the maximum time to commit an append while faults are injected
+    /// @param batchBytes the maximum size of a batch of more than one record
+    /// @param failurePerMille the rate of each kind of append failure while faults are injected
+    record Plan(int appendMs, int batchBytes, int failurePerMille) {}
+
     /// One record of the log.
     ///
-    /// @param metadataOffset the offset of the metadata image that the coordinator had when it
-    ///   wrote the record
     /// @param isLast whether the record ends its batch; a leader has either all of a batch or none
     ///   of it
-    record Entry(GroupStateRecord record, long metadataOffset, boolean isLast) {}
+    record Entry(long offset, Record encoded, GroupStateRecord record, boolean isLast) {}
 
-    private final GroupSimulation simulation;
+    private final CoordinatorSimulation simulation;
     private final SimulationEngine engine;
     private final List<Entry> entries = new ArrayList<>();
 
@@ -31,42 +48,47 @@ final class SimOffsetsLog {
     /// The number of entries that have been through a compaction.
     private int cleaned;
 
+    private long highWatermark;
+    private long endOffset;
+    private int leaderId;
     private int epoch = -1;
 
     /// Whether the current leader has committed the tail that it inherited.
     private boolean isReady;
 
-    private final List<Runnable> readers = new ArrayList<>();
+    /// Whether the current leader is replaying the log. Tombstones are then kept, as they are by
+    /// `delete.retention.ms`.
+    private boolean isReplaying;
 
-    SimOffsetsLog(GroupSimulation simulation) {
+    SimOffsetsLog(CoordinatorSimulation simulation) {
         this.simulation = simulation;
         this.engine = simulation.engine();
     }
 
     /// Starts a new leader epoch, keeping a random number of whole batches of the tail.
-    void changeLeader(int newEpoch) {
+    void changeLeader(int newLeaderId, int newEpoch) {
         int kept = committed + engine.nextInt(entries.size() - committed + 1);
         while (kept > committed && !entries.get(kept - 1).isLast()) {
             kept--;
         }
         if (kept < entries.size()) {
             simulation.counters().tailsLost++;
+            endOffset = entries.get(kept).offset();
         } else if (kept > committed) {
             simulation.counters().tailsKept++;
         }
         entries.subList(kept, entries.size()).clear();
+        leaderId = newLeaderId;
         epoch = newEpoch;
         isReady = false;
-        readers.clear();
+        isReplaying = false;
         engine.schedule(
-                1 + engine.nextInt(simulation.plan().appendMs()),
+                1 + engine.nextInt(simulation.logPlan().appendMs()),
                 "epoch start",
                 () -> {
                     if (epoch == newEpoch) {
-                        commit(entries.size());
+                        commit(endOffset);
                         isReady = true;
-                        List.copyOf(readers).forEach(Runnable::run);
-                        readers.clear();
                     }
                 });
     }
@@ -75,67 +97,136 @@ final class SimOffsetsLog {
         return epoch == inEpoch;
     }
 
-    /// Reads the whole log once the inherited tail is committed. Never completes in an outdated
-    /// epoch.
-    void read(SimCoordinatorNode node, int inEpoch, Consumer<List<Entry>> sink) {
-        Runnable read =
-                () ->
-                        engine.scheduleOn(
-                                node,
-                                1 + engine.nextInt(30),
-                                "read log",
-                                () -> sink.accept(List.copyOf(entries.subList(0, committed))));
-        if (epoch == inEpoch) {
-            if (isReady) {
-                read.run();
-            } else {
-                readers.add(read);
-            }
+    /// Returns the high watermark, once the inherited tail is committed.
+    ListOffsetsOutcome endOffset(int inEpoch) {
+        if (epoch != inEpoch) {
+            return new ListOffsetsOutcome.Rejected(new NotLeaderHint(leaderId, epoch));
+        }
+        if (!isReady) {
+            return new ListOffsetsOutcome.HighWatermarkNotReady();
+        }
+        isReplaying = true;
+        return new ListOffsetsOutcome.Found(
+                highWatermark, OptionalLong.empty(), epoch, 0, highWatermark);
+    }
+
+    /// Reads a random number of the committed entries from an offset, so that events and
+    /// compactions can occur during a replay.
+    void read(SimCoordinatorNode node, int inEpoch, long fromOffset, FetchListener listener) {
+        if (epoch != inEpoch) {
+            listener.onOutcome(new FetchOutcome.Rejected(new NotLeaderHint(leaderId, epoch)));
+            return;
+        }
+        int from = 0;
+        while (from < committed && entries.get(from).offset() < fromOffset) {
+            from++;
+        }
+        int to = Math.min(committed, from + 1 + engine.nextInt(2 * (committed - from)));
+        isReplaying = to < committed;
+        var slice = SimOffsetsReplica.slice(fromOffset, entries.subList(from, to));
+        var data = new FetchOutcome.Data(slice, highWatermark, 0, epoch);
+        engine.scheduleOn(node, 1 + engine.nextInt(15), "read log", () -> listener.onOutcome(data));
+    }
+
+    /// Appends a batch, or fails in one of the ways in which a replica can. Never completes in an
+    /// outdated epoch.
+    void append(SimCoordinatorNode node, int inEpoch, RecordBatch batch, ProduceListener listener) {
+        var plan = simulation.logPlan();
+        var counters = simulation.counters();
+        int failurePerMille = simulation.isFaulty() ? plan.failurePerMille() : 0;
+        if (epoch != inEpoch) {
+            counters.appendsByDeposedCoordinator++;
+        } else if (batch.recordCount() > 1 && batch.sizeBytes() > plan.batchBytes()) {
+            counters.oversizedBatches++;
+            listener.onOutcome(
+                    new ProduceOutcome.BatchTooLarge(batch.sizeBytes(), plan.batchBytes()));
+        } else if (engine.chance(failurePerMille)) {
+            counters.retriedAppends++;
+            listener.onOutcome(new ProduceOutcome.NotEnoughReplicas(1, 2));
+        } else if (engine.chance(failurePerMille)) {
+            counters.failedAppends++;
+            engine.trace("an append fails in epoch " + epoch);
+            listener.onOutcome(new ProduceOutcome.LogDirOffline("injected", false));
+        } else if (engine.chance(failurePerMille)) {
+            counters.unknownAppends++;
+            engine.trace("an append has an unknown outcome in epoch " + epoch);
+            listener.onOutcome(new ProduceOutcome.LogDirOffline("injected", true));
+            write(node, batch, engine.nextInt(600), () -> {});
+            engine.schedule(engine.nextInt(800), "elect", () -> electAgain(node, inEpoch));
+        } else {
+            var receipt =
+                    new ProduceReceipt(
+                            endOffset,
+                            batch.recordCount(),
+                            epoch,
+                            Durability.FSYNC,
+                            List.of(),
+                            List.of(),
+                            false,
+                            -1);
+            write(
+                    node,
+                    batch,
+                    engine.nextInt(simulation.isFaulty() ? plan.appendMs() : 4),
+                    () -> listener.onOutcome(new ProduceOutcome.Accepted(receipt)));
         }
     }
 
-    /// Appends a batch. Never completes in an outdated epoch.
-    void append(SimCoordinatorNode node, int inEpoch, List<Entry> batch, Runnable onCommitted) {
-        if (epoch != inEpoch) {
-            simulation.counters().appendsByDeposedCoordinator++;
-            return;
+    /// Ends the epoch, as the controller does after every failure that leaves an outcome unknown.
+    private void electAgain(SimCoordinatorNode node, int inEpoch) {
+        if (epoch == inEpoch && node.isUp()) {
+            simulation.metadata().lead(node.id());
         }
-        entries.addAll(batch);
+    }
+
+    private void write(
+            SimCoordinatorNode node, RecordBatch batch, int delayMs, Runnable onCommitted) {
+        try (var records = RecordReader.open(batch)) {
+            while (records.hasNext()) {
+                var encoded = records.next();
+                entries.add(
+                        new Entry(
+                                endOffset++,
+                                encoded,
+                                SimOffsetsReplica.decode(encoded),
+                                !records.hasNext()));
+            }
+        }
+        int inEpoch = epoch;
+        long batchEndOffset = endOffset;
         engine.scheduleOn(
                 node,
-                1 + engine.nextInt(simulation.appendMs()),
+                1 + delayMs,
                 "committed",
                 () -> {
                     if (epoch == inEpoch) {
-                        // This is the only uncommitted batch, because a coordinator appends one at
-                        // a time.
-                        commit(entries.size());
+                        commit(batchEndOffset);
                         engine.scheduleOn(node, engine.nextInt(3), "acknowledged", onCommitted);
                     }
                 });
     }
 
-    private void commit(int end) {
-        while (committed < end) {
-            var entry = entries.get(committed);
-            simulation.checker().onCommitted(entry.record(), entry.isLast());
-            committed++;
+    private void commit(long offset) {
+        highWatermark = Math.max(highWatermark, offset);
+        while (committed < entries.size() && entries.get(committed).offset() < offset) {
+            var entry = entries.get(committed++);
+            simulation.onCommitted(entry.record(), entry.isLast());
         }
     }
 
     /// Compacts the committed prefix to the last record of each key. A tombstone is removed by its
     /// second compaction.
     void compact() {
-        Map<GroupStateRecord.Key, Integer> last = new HashMap<>();
+        Map<ByteBuffer, Integer> last = new HashMap<>();
         for (int i = 0; i < committed; i++) {
-            last.put(entries.get(i).record().key(), i);
+            last.put(entries.get(i).encoded().key(), i);
         }
         var kept = new ArrayList<Entry>();
         for (int i = 0; i < committed; i++) {
-            var entry = entries.get(i);
-            boolean isLast = last.get(entry.record().key()) == i;
-            if (isLast && !(i < cleaned && isTombstone(entry.record()))) {
-                kept.add(entry);
+            var encoded = entries.get(i).encoded();
+            boolean isExpired = encoded.value() == null && i < cleaned && !isReplaying;
+            if (last.get(encoded.key()) == i && !isExpired) {
+                kept.add(entries.get(i));
             }
         }
         simulation.counters().compactedRecords += committed - kept.size();
@@ -144,24 +235,5 @@ final class SimOffsetsLog {
         committed = cleaned;
         entries.clear();
         entries.addAll(kept);
-    }
-
-    private static boolean isTombstone(GroupStateRecord record) {
-        return switch (record) {
-            case GroupStateRecord.MemberRemoved _,
-                    GroupStateRecord.OffsetRemoved _,
-                    GroupStateRecord.InitialCountRemoved _,
-                    GroupStateRecord.ClassicMemberRemoved _,
-                    GroupStateRecord.GenerationRemoved _,
-                    GroupStateRecord.GroupRemoved _ ->
-                    true;
-            case GroupStateRecord.MemberSaved _,
-                    GroupStateRecord.OffsetSaved _,
-                    GroupStateRecord.InitialCountSaved _,
-                    GroupStateRecord.ClassicMemberSaved _,
-                    GroupStateRecord.GenerationSaved _,
-                    GroupStateRecord.GroupEmptied _ ->
-                    false;
-        };
     }
 }

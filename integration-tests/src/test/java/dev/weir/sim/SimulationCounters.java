@@ -15,6 +15,9 @@ abstract class SimulationCounters {
                 @Override
                 protected List<Field> computeValue(Class<?> type) {
                     var fields = new ArrayList<Field>();
+                    if (type != SimulationCounters.class) {
+                        fields.addAll(get(type.getSuperclass()));
+                    }
                     for (var field : type.getDeclaredFields()) {
                         if (!Modifier.isStatic(field.getModifiers())) {
                             fields.add(field);

@@ -31,13 +31,13 @@ class SimulatorTest {
     @Test
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void groupInvariantsHoldInEverySeed() {
-        assertInvariantsHold(SimulationScenario.GROUPS, 200);
+        assertInvariantsHold(SimulationScenario.GROUPS, 100);
     }
 
     @Test
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void classicGroupInvariantsHoldInEverySeed() {
-        assertInvariantsHold(SimulationScenario.CLASSIC, 200);
+        assertInvariantsHold(SimulationScenario.CLASSIC, 100);
     }
 
     @Test
@@ -116,7 +116,7 @@ class SimulatorTest {
 
     /// Continues after the seeds of the tests above.
     @ParameterizedTest
-    @CsvSource({"CLUSTER, 171, 700", "GROUPS, 201, 800", "CLASSIC, 201, 300"})
+    @CsvSource({"CLUSTER, 171, 700", "GROUPS, 101, 900", "CLASSIC, 101, 400"})
     @Tag("long")
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void invariantsHoldInFurtherSeeds(SimulationScenario scenario, long from, long count) {

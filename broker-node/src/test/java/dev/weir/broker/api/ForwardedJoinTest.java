@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.api;
 
+import static dev.weir.broker.group.GroupCoordinator.OFFSETS_TOPIC;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.Assignment;
@@ -14,7 +16,6 @@ import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.group.GroupAdminService;
 import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.group.GroupRouter;
-import dev.weir.broker.group.OffsetsTopic;
 import dev.weir.broker.group.core.GroupCoordinatorSettings;
 import dev.weir.broker.group.core.GroupMemoryBudget;
 import dev.weir.broker.grpc.CallerInterceptor;
@@ -214,7 +215,7 @@ class ForwardedJoinTest {
                 List.of(
                         new TopicCreated(new UUID(1, 1), "t"),
                         new PartitionCreated(new UUID(1, 1), 0, state),
-                        new TopicCreated(new UUID(1, 2), OffsetsTopic.NAME),
+                        new TopicCreated(new UUID(1, 2), OFFSETS_TOPIC.name()),
                         new PartitionCreated(new UUID(1, 2), 0, state)));
     }
 

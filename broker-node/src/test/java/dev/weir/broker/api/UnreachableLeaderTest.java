@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.api;
 
+import static dev.weir.broker.group.GroupCoordinator.OFFSETS_TOPIC;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.ExplainGroupRequest;
@@ -15,7 +17,6 @@ import dev.weir.broker.admin.EffectiveConfigs;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.group.GroupRouter;
-import dev.weir.broker.group.OffsetsTopic;
 import dev.weir.broker.group.core.GroupCoordinatorSettings;
 import dev.weir.broker.group.core.GroupMemoryBudget;
 import dev.weir.broker.grpc.CallerInterceptor;
@@ -177,7 +178,7 @@ class UnreachableLeaderTest {
                 List.of(
                         new TopicCreated(topic, "t"),
                         new PartitionCreated(topic, 0, state),
-                        new TopicCreated(groups, OffsetsTopic.NAME),
+                        new TopicCreated(groups, OFFSETS_TOPIC.name()),
                         new PartitionCreated(groups, 0, state)));
     }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group;
 
+import static dev.weir.broker.group.GroupCoordinator.OFFSETS_TOPIC;
+
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.PartitionErrors;
@@ -100,7 +102,8 @@ public record CoordinatorClient(GroupRouter router, PartitionRegistry partitions
     }
 
     private static PartitionErrors errors(TopicIdPartition partition) {
-        return new PartitionErrors(OffsetsTopic.NAME, partition.partition(), OptionalInt.empty());
+        return new PartitionErrors(
+                OFFSETS_TOPIC.name(), partition.partition(), OptionalInt.empty());
     }
 
     private static void reject(CompletableFuture<?> result, ApiError error) {

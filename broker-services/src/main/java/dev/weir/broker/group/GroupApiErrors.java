@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group;
 
+import static dev.weir.broker.group.GroupCoordinator.OFFSETS_TOPIC;
+
+import dev.weir.broker.coordinator.CoordinatorTopic;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
@@ -143,11 +146,11 @@ public final class GroupApiErrors {
     ///   carries so that the requester ignores older metadata
     public static ApiError notCoordinator(String group, ClusterImage image) {
         var error = notCoordinator(group);
-        var topic = OffsetsTopic.find(image);
+        var topic = OFFSETS_TOPIC.find(image);
         if (topic.isEmpty()) {
             return error;
         }
-        int partition = OffsetsTopic.partitionOf(group, topic.get()).partition();
+        int partition = CoordinatorTopic.partitionOf(group, topic.get()).partition();
         return error.with("epoch", topic.get().partitions().get(partition).leaderEpoch());
     }
 

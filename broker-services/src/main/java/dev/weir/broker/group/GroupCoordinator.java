@@ -1,67 +1,52 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group;
 
-import dev.weir.broker.group.core.CoordinatorTimestamp;
+import dev.weir.broker.coordinator.CoordinatorRuntime;
+import dev.weir.broker.coordinator.CoordinatorTopic;
+import dev.weir.broker.coordinator.NodeCoordinatorEnvironment;
 import dev.weir.broker.group.core.GroupCoordinatorSettings;
 import dev.weir.broker.group.core.GroupCoordinatorShard;
+import dev.weir.broker.group.core.GroupCoordinatorShard.Input;
+import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.group.core.GroupMemoryBudget;
 import dev.weir.broker.group.core.GroupSnapshot;
+import dev.weir.broker.group.core.GroupStateRecord;
+import dev.weir.broker.group.wire.GroupStateRecordCodec;
 import dev.weir.broker.metadata.MetadataSource;
-import dev.weir.common.TopicIdPartition;
-import dev.weir.mailbox.NamedThreadFactory;
-import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.image.ImageDelta;
-import dev.weir.metadata.timing.PauseDetector;
-import dev.weir.metadata.watch.ImageListener;
+import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.watch.ImageSubscription;
 import dev.weir.replica.storage.PartitionRegistry;
 
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 
-/// Coordinates the consumer groups whose `__consumer_offsets` partition ([OffsetsTopic]) this node
-/// leads.
+/// Coordinates the consumer groups whose `__consumer_offsets` partition this node leads, on a
+/// [CoordinatorRuntime].
 ///
 /// Thread-safe. All work and all listener calls run on one dedicated thread. One thread is enough
 /// because the records that members consume do not pass through it.
-///
-/// The thread's queue holds only the in-flight events of streams and calls, which their owners
-/// bound.
 public final class GroupCoordinator implements AutoCloseable {
 
-    private static final Logger LOG = LoggerFactory.getLogger(GroupCoordinator.class);
-
-    /// The longest pause between two checks for timeouts. A known deadline shortens it.
-    private static final long TICK_MS = 100;
+    /// The topic that stores group state and committed offsets. Its name is the same as in Kafka.
+    public static final CoordinatorTopic OFFSETS_TOPIC =
+            new CoordinatorTopic(
+                    "__consumer_offsets",
+                    24,
+                    // Small, because a new coordinator replays the partition, and the uncompacted
+                    // part is mostly the active segment.
+                    Map.of(ConfigKeys.SEGMENT_BYTES.name(), Integer.toString(16 * 1024 * 1024)));
 
     /// The interval between scans for expired offsets.
     private static final long EXPIRY_CHECK_INTERVAL_MS = 10 * 60 * 1000L;
 
-    private final int nodeId;
-    private final MetadataSource metadata;
-    private final PartitionRegistry partitions;
-    private final GroupCoordinatorSettings settings;
-    private final GroupMemoryBudget memory;
-    private final BooleanSupplier mayExpire;
-    private final ScheduledThreadPoolExecutor executor;
-    private final Map<Integer, ShardRuntime> shards = new HashMap<>();
-    private final AtomicLong lastCallId = new AtomicLong();
-    private final AtomicBoolean isImagePending = new AtomicBoolean();
+    private final NodeCoordinatorEnvironment environment;
+    private final CoordinatorRuntime<GroupCoordinatorShard, Input, GroupEffect, GroupStateRecord>
+            runtime;
     private final ImageSubscription subscription;
-    private boolean isTickScheduled;
 
     /// Creates the coordinator and subscribes to metadata changes.
     ///
@@ -76,30 +61,21 @@ public final class GroupCoordinator implements AutoCloseable {
             GroupCoordinatorSettings settings,
             GroupMemoryBudget memory,
             BooleanSupplier mayExpire) {
-        this.memory = memory;
-        this.mayExpire = mayExpire;
-        this.nodeId = nodeId;
-        this.metadata = metadata;
-        this.partitions = partitions;
-        this.settings = settings;
-        executor =
-                new ScheduledThreadPoolExecutor(
-                        1,
-                        new NamedThreadFactory("groups"),
-                        new ThreadPoolExecutor.DiscardPolicy());
-        executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-        var _ =
-                executor.scheduleWithFixedDelay(
-                        () -> execute(() -> shards.values().forEach(ShardRuntime::tick)),
-                        EXPIRY_CHECK_INTERVAL_MS,
-                        EXPIRY_CHECK_INTERVAL_MS,
-                        TimeUnit.MILLISECONDS);
-        subscription = metadata.subscribe(new MetadataListener());
+        environment = new NodeCoordinatorEnvironment("groups", metadata, partitions, mayExpire);
+        var definition =
+                new CoordinatorRuntime.Definition<>(
+                        OFFSETS_TOPIC,
+                        new GroupStateRecordCodec(),
+                        _ -> new GroupCoordinatorShard(settings, memory),
+                        (GroupEffect _) -> {},
+                        EXPIRY_CHECK_INTERVAL_MS);
+        runtime = new CoordinatorRuntime<>(nodeId, definition, environment);
+        subscription = metadata.subscribe(runtime);
     }
 
     /// Returns a new, unique id for a stream or call.
     public long nextCallId() {
-        return lastCallId.incrementAndGet();
+        return runtime.nextCallId();
     }
 
     /// Submits an event for a group to the coordinator thread.
@@ -109,49 +85,17 @@ public final class GroupCoordinator implements AutoCloseable {
     ///   id, or is notified that this node is not the coordinator
     public void submit(
             String group, long callId, GroupEvent event, CoordinatorResponseListener listener) {
-        execute(
-                () -> {
-                    var shard =
-                            OffsetsTopic.find(metadata.image())
-                                    .map(topic -> OffsetsTopic.partitionOf(group, topic))
-                                    .map(partition -> shards.get(partition.partition()))
-                                    .filter(ShardRuntime::isActive);
-                    if (shard.isPresent()) {
-                        shard.get().submit(group, callId, event, listener);
-                        scheduleTick();
-                    } else {
-                        listener.onNotCoordinator();
-                    }
-                });
+        runtime.submit(
+                topic -> CoordinatorTopic.partitionOf(group, topic),
+                callId,
+                new Input(group, event),
+                listener);
     }
 
     /// Returns snapshots of all groups that this node coordinates, or empty while some of them are
     /// still loading.
     public CompletableFuture<Optional<List<GroupSnapshot>>> groups() {
-        var groups = new CompletableFuture<Optional<List<GroupSnapshot>>>();
-        execute(
-                () ->
-                        groups.complete(
-                                isCoordinatingAll()
-                                        ? Optional.of(
-                                                shards.values().stream()
-                                                        .flatMap(
-                                                                shard -> shard.snapshots().stream())
-                                                        .toList())
-                                        : Optional.empty()));
-        return groups;
-    }
-
-    private boolean isCoordinatingAll() {
-        var partitions = OffsetsTopic.partitions(metadata.image());
-        for (int i = 0; i < partitions.size(); i++) {
-            var shard = shards.get(i);
-            boolean isCoordinated = shard != null && shard.isActive();
-            if (partitions.get(i).isLedBy(nodeId) != isCoordinated) {
-                return false;
-            }
-        }
-        return true;
+        return runtime.readAll(GroupCoordinatorShard::groups);
     }
 
     /// Stops coordinating all groups. Open streams and calls are notified that this node is no
@@ -159,130 +103,7 @@ public final class GroupCoordinator implements AutoCloseable {
     @Override
     public void close() {
         subscription.close();
-        execute(() -> shards.values().forEach(ShardRuntime::close));
-        executor.shutdown();
-    }
-
-    private void execute(Runnable task) {
-        executor.execute(
-                () -> {
-                    try {
-                        task.run();
-                    } catch (RuntimeException e) {
-                        LOG.error("Unexpected error in the group coordinator", e);
-                    }
-                });
-    }
-
-    private void applyLatestImage() {
-        isImagePending.set(false);
-        var image = metadata.image();
-        OffsetsTopic.find(image)
-                .ifPresent(
-                        topic -> {
-                            for (int i = 0; i < topic.partitions().size(); i++) {
-                                updateLeadership(new TopicIdPartition(topic.topicId(), i), image);
-                            }
-                        });
-        shards.values().forEach(shard -> shard.onImage(image));
-    }
-
-    private void updateLeadership(TopicIdPartition id, ClusterImage image) {
-        var state =
-                image.topics().topic(id.topicId()).orElseThrow().partitions().get(id.partition());
-        var shard = shards.get(id.partition());
-        boolean isLeader = state.isLedBy(nodeId);
-        boolean isCurrent =
-                shard != null && !shard.isClosed() && shard.leaderEpoch() == state.leaderEpoch();
-        if (isLeader && isCurrent) {
-            return;
-        }
-        if (shard != null) {
-            if (!shard.isClosed()) {
-                shard.close();
-            }
-            if (shard.isAppending() && shard.leaderEpoch() == state.leaderEpoch()) {
-                scheduleTick();
-                return;
-            }
-            shards.remove(id.partition());
-        }
-        if (isLeader) {
-            partitions
-                    .find(id)
-                    .ifPresentOrElse(
-                            replica -> {
-                                var next =
-                                        new ShardRuntime(
-                                                replica,
-                                                state.leaderEpoch(),
-                                                metadata,
-                                                new GroupCoordinatorShard(settings, memory),
-                                                executor,
-                                                this::now,
-                                                this::scheduleTick);
-                                shards.put(id.partition(), next);
-                                next.start();
-                            },
-                            this::scheduleTick);
-        }
-    }
-
-    private void scheduleTick() {
-        scheduleTickIn(TICK_MS);
-    }
-
-    private void scheduleTickIn(long delayMs) {
-        if (!isTickScheduled) {
-            isTickScheduled = true;
-            var _ = executor.schedule(() -> execute(this::tick), delayMs, TimeUnit.MILLISECONDS);
-        }
-    }
-
-    private void tick() {
-        isTickScheduled = false;
-        long nowMs = now().nowMs();
-        for (var shard : List.copyOf(shards.values())) {
-            if (shard.deadlineMs() <= nowMs) {
-                shard.tick();
-            }
-        }
-        applyLatestImage();
-        long deadlineMs =
-                shards.values().stream()
-                        .mapToLong(ShardRuntime::deadlineMs)
-                        .min()
-                        .orElse(Long.MAX_VALUE);
-        if (deadlineMs < Long.MAX_VALUE) {
-            scheduleTickIn(deadlineMs > nowMs ? Math.min(TICK_MS, deadlineMs - nowMs) : TICK_MS);
-        }
-    }
-
-    private CoordinatorTimestamp now() {
-        return new CoordinatorTimestamp(
-                // Exclude process pauses: heartbeats cannot be received during them.
-                PauseDetector.instance().runningMs(),
-                System.currentTimeMillis(),
-                mayExpire.getAsBoolean());
-    }
-
-    /// Applies only the latest metadata image, coalescing changes that arrive together.
-    private final class MetadataListener implements ImageListener {
-
-        @Override
-        public void onSnapshot(ClusterImage image) {
-            onImageChanged();
-        }
-
-        @Override
-        public void onDelta(ClusterImage image, ImageDelta delta) {
-            onImageChanged();
-        }
-
-        private void onImageChanged() {
-            if (isImagePending.compareAndSet(false, true)) {
-                execute(GroupCoordinator.this::applyLatestImage);
-            }
-        }
+        runtime.close();
+        environment.close();
     }
 }

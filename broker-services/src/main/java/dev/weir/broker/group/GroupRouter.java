@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group;
 
+import static dev.weir.broker.group.GroupCoordinator.OFFSETS_TOPIC;
+
+import dev.weir.broker.coordinator.CoordinatorTopic;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ControllerErrors;
@@ -54,7 +57,7 @@ public record GroupRouter(
 
     private CompletableFuture<TopicIdPartition> partition(String group, boolean mustExist) {
         var image = metadata.image();
-        return OffsetsTopic.find(image).isPresent()
+        return OFFSETS_TOPIC.find(image).isPresent()
                 ? CompletableFuture.completedFuture(partition(group, image))
                 : create(image, mustExist, MAX_CREATE_ATTEMPTS)
                         .thenApply(created -> partition(group, created));
@@ -65,7 +68,7 @@ public record GroupRouter(
     /// @throws ApiException `NOT_COORDINATOR` if any of its partitions has no leader
     public Set<Integer> coordinatorNodes() {
         var nodes = new TreeSet<Integer>();
-        for (var partition : OffsetsTopic.partitions(metadata.image())) {
+        for (var partition : OFFSETS_TOPIC.partitions(metadata.image())) {
             nodes.add(
                     partition
                             .leader()
@@ -75,7 +78,7 @@ public record GroupRouter(
                                                     ApiError.of(
                                                             ErrorReason.NOT_COORDINATOR,
                                                             "a partition of "
-                                                                    + OffsetsTopic.NAME
+                                                                    + OFFSETS_TOPIC.name()
                                                                     + " currently has no leader;"
                                                                     + " retry"))));
         }
@@ -84,13 +87,14 @@ public record GroupRouter(
 
     private static TopicIdPartition partition(String group, ClusterImage image) {
         var topic =
-                OffsetsTopic.find(image)
+                OFFSETS_TOPIC
+                        .find(image)
                         .orElseThrow(
                                 () ->
                                         new ApiException(
                                                 GroupApiErrors.of(
                                                         GroupError.UNKNOWN_GROUP, group)));
-        return OffsetsTopic.partitionOf(group, topic);
+        return CoordinatorTopic.partitionOf(group, topic);
     }
 
     /// @param validateOnly whether only to check with the controller if the topic exists, since
@@ -98,7 +102,7 @@ public record GroupRouter(
     private CompletableFuture<ClusterImage> create(
             ClusterImage image, boolean validateOnly, int attempts) {
         return metadata.gateway()
-                .submit(OffsetsTopic.createCommand(image, validateOnly), CREATION_TIMEOUT)
+                .submit(OFFSETS_TOPIC.createCommand(image, validateOnly), CREATION_TIMEOUT)
                 .thenCompose(
                         outcome ->
                                 switch (outcome) {
@@ -125,7 +129,7 @@ public record GroupRouter(
         return ApiError.of(
                 ErrorReason.NOT_COORDINATOR,
                 "cannot create the topic "
-                        + OffsetsTopic.NAME
+                        + OFFSETS_TOPIC.name()
                         + ": "
                         + ControllerErrors.ofIdempotent(outcome).message()
                         + "; retry");

@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc.admin;
 
+import static dev.weir.broker.group.GroupCoordinator.OFFSETS_TOPIC;
+
 import dev.weir.api.v1.ExplainGroupRequest;
 import dev.weir.api.v1.ExplainGroupResponse;
 import dev.weir.api.v1.ExplainServiceGrpc;
+import dev.weir.broker.coordinator.CoordinatorTopic;
+import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.error.Failures;
@@ -11,8 +15,6 @@ import dev.weir.broker.explain.core.EffectiveSetting;
 import dev.weir.broker.explain.core.GroupFacts;
 import dev.weir.broker.explain.core.GroupFindings;
 import dev.weir.broker.group.CoordinatorClient;
-import dev.weir.broker.group.OffsetsTopic;
-import dev.weir.broker.group.core.CoordinatorTimestamp;
 import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.group.core.GroupSnapshot;
 import dev.weir.broker.grpc.group.GroupMembershipMessages;
@@ -49,7 +51,7 @@ final class GroupExplainer {
             ExplainGroupRequest request, RequestContext caller) {
         var group = GroupMembershipMessages.requireGroupName(request.getGroup());
         context.groups().access().requireGroup(caller, Operation.DESCRIBE, group);
-        if (OffsetsTopic.find(image()).isEmpty()) {
+        if (OFFSETS_TOPIC.find(image()).isEmpty()) {
             // Without the offsets topic, no group exists.
             return CompletableFuture.completedStage(explainUnknownGroup(group));
         }
@@ -96,10 +98,13 @@ final class GroupExplainer {
         }
         var image = image();
         int partition =
-                OffsetsTopic.partitionOf(group, OffsetsTopic.find(image).orElseThrow()).partition();
+                CoordinatorTopic.partitionOf(group, OFFSETS_TOPIC.find(image).orElseThrow())
+                        .partition();
         return messages.group(
                 GroupFindings.coordinatorUnresponsive(
-                        OffsetsTopic.NAME, partition, ExplainGrpcHandler.describeFailure(failure)),
+                        OFFSETS_TOPIC.name(),
+                        partition,
+                        ExplainGrpcHandler.describeFailure(failure)),
                 image.offset());
     }
 

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
+import static dev.weir.broker.group.GroupCoordinator.OFFSETS_TOPIC;
+
 import dev.weir.broker.admin.EffectiveConfigValue;
-import dev.weir.broker.group.OffsetsTopic;
 import dev.weir.broker.group.classic.core.ClassicGroupSettings;
 import dev.weir.broker.group.core.GroupCoordinatorSettings;
 import dev.weir.metadata.config.ConfigKey;
@@ -74,11 +75,11 @@ final class DerivedBrokerConfigs {
                     constant(
                             "group.consumer.max.heartbeat.interval.ms",
                             range(GroupConfigKeys.HEARTBEAT_INTERVAL_MS).max()),
-                    constant("offsets.topic.num.partitions", OffsetsTopic.PARTITIONS),
+                    constant("offsets.topic.num.partitions", OFFSETS_TOPIC.partitionCount()),
                     new Computed(
                             "offsets.topic.replication.factor",
                             KafkaConfigType.SHORT,
-                            OffsetsTopic::replicationFactor));
+                            OFFSETS_TOPIC::replicationFactor));
 
     private DerivedBrokerConfigs() {}
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.explain.core;
 
-import dev.weir.broker.group.core.CoordinatorTimestamp;
+import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.broker.group.core.GroupSnapshot;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
+import dev.weir.broker.coordinator.core.CoordinatorShard;
+import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
+
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.function.LongConsumer;
 
 /// Accumulates the output of one or more group events: the records to append to the log, and the
@@ -13,9 +17,10 @@ import java.util.function.LongConsumer;
 /// **Invariant:** no prefix of the records gives a partition two owners, because releases precede
 /// assignments. This matters because the records may span several batches, and the coordinator may
 /// fail between two of them.
-final class CoordinatorResult {
+final class CoordinatorResult implements CoordinatorShard.Result<GroupEffect, GroupStateRecord> {
 
-    private final Map<GroupStateRecord.Key, GroupStateRecord> records = new LinkedHashMap<>();
+    private final SequencedMap<GroupStateRecord.Key, GroupStateRecord> records =
+            new LinkedHashMap<>();
 
     /// The records of new assignments. They are written last, even if an earlier record concerns
     /// the same member.
@@ -29,8 +34,14 @@ final class CoordinatorResult {
     /// for each key is written.
     void write(GroupStateRecord record, PersistentGroupState contents) {
         contents.apply(record);
-        records.remove(record.key());
-        records.put(record.key(), record);
+        if (record instanceof GroupStateRecord.GroupEmptied) {
+            // Before the removal of the last member. If only that survived a failover, the
+            // retention of
+            // the offsets would count from their last commit, and they could expire at once.
+            records.putFirst(record.key(), record);
+        } else {
+            records.putLast(record.key(), record);
+        }
     }
 
     /// Like [#write], for a member's new assignment, which is written after all other records.
@@ -43,7 +54,8 @@ final class CoordinatorResult {
         effects.add(effect);
     }
 
-    List<GroupStateRecord> records() {
+    @Override
+    public List<GroupStateRecord> records() {
         var all = new ArrayList<>(records.values());
         all.addAll(assignmentRecords.values());
         return all;
@@ -58,7 +70,8 @@ final class CoordinatorResult {
 
     /// Runs the after-commit tasks and returns the effects to send. Must be called only once all
     /// records are committed.
-    List<GroupEffect> onCommitted(CoordinatorTimestamp time) {
+    @Override
+    public List<GroupEffect> onCommitted(CoordinatorTimestamp time) {
         afterCommitTasks.forEach(task -> task.accept(time.nowMs()));
         return effects;
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
+import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.broker.group.classic.core.ClassicGroup;
 import dev.weir.broker.group.classic.core.ClassicGroupError;
 import dev.weir.broker.group.classic.core.ClassicRequest;
@@ -92,9 +93,12 @@ final class Group {
     }
 
     /// Starts coordinating the group after the log has been replayed.
-    void onLoaded(CoordinatorTimestamp time) {
+    void onLoaded(CoordinatorTimestamp time, CoordinatorResult result) {
         consumers.onLoaded(time);
         classic.onLoaded(time.nowMs());
+        if (classic.completeInterruptedRemoval(new ClassicOutputAdapter(name, contents, result))) {
+            maybeTransitionToEmpty(Membership.CLASSIC, time, result);
+        }
         footprint.update(hasNoState());
     }
 
@@ -193,12 +197,17 @@ final class Group {
         NONE,
         STREAMS,
         HEARTBEATS,
-        CLASSIC
+        CLASSIC,
+        /// No members, but clients that have received a classic member id.
+        PENDING_IDS
     }
 
     private Membership membership() {
         if (contents.members().isEmpty()) {
-            return classic.isEmpty() ? Membership.NONE : Membership.CLASSIC;
+            if (classic.hasMembers()) {
+                return Membership.CLASSIC;
+            }
+            return classic.isEmpty() ? Membership.NONE : Membership.PENDING_IDS;
         }
         // Any member will do: this matters only when the last one leaves.
         boolean usesHeartbeats = contents.members().iterator().next().client().usesHeartbeats();
@@ -375,8 +384,16 @@ final class Group {
     private void maybeTransitionToEmpty(
             Membership before, CoordinatorTimestamp time, CoordinatorResult result) {
         // A classic group that never formed a generation is as it was before the attempt to join.
-        boolean neverFormed = before == Membership.CLASSIC && classic.hasNoState();
-        if (before == Membership.NONE || hasMembers() || neverFormed) {
+        boolean neverFormed =
+                (before == Membership.CLASSIC || before == Membership.PENDING_IDS)
+                        && !classic.hasGeneration();
+        // Pending member ids are not persisted, so the next coordinator would find the group empty.
+        var after = membership();
+        boolean isEmptied =
+                after == Membership.PENDING_IDS
+                        ? before == Membership.CLASSIC
+                        : after == Membership.NONE && before != Membership.NONE;
+        if (!isEmptied || neverFormed) {
             return;
         }
         if (before == Membership.STREAMS && contents.offsets().isEmpty()) {

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
+import dev.weir.broker.coordinator.core.CoordinatorShard;
+import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
+import dev.weir.broker.group.classic.core.ClassicRequest;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ConfigsImage;
 
-import org.jspecify.annotations.Nullable;
-
-import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -18,19 +18,8 @@ import java.util.stream.Collectors;
 /// The deterministic state machine for all consumer groups stored in one `__consumer_offsets`
 /// partition, valid for one leader epoch. It turns events into records to append and responses to
 /// send.
-///
-/// ```
-///   replay* ─▶ onLoaded ─▶ (event ─▶ records to append, one append at a time)*
-///                           onCommitted ─▶ responses to send, and the next append
-/// ```
-///
-/// No response is released until every record produced before it is committed. The next coordinator
-/// therefore knows everything that a client has been told.
-///
-/// Not thread-safe: driven by one runtime or by the simulator. State changes cannot be undone, so
-/// if an append may have been lost, the caller must discard the shard and replay the log into a new
-/// one.
-public final class GroupCoordinatorShard {
+public final class GroupCoordinatorShard
+        implements CoordinatorShard<GroupCoordinatorShard.Input, GroupEffect, GroupStateRecord> {
 
     private final GroupCoordinatorSettings settings;
     private final GroupMemoryBudget memory;
@@ -39,10 +28,7 @@ public final class GroupCoordinatorShard {
     private ConfigsImage configs = ConfigsImage.EMPTY;
     private long offsetsRetentionMs = Long.MAX_VALUE;
 
-    /// The result whose records are being appended. At most one append is in flight.
-    private @Nullable CoordinatorResult inFlight;
-
-    /// The result accumulated since that append started.
+    /// The result accumulated since the last [#drain].
     private CoordinatorResult pending = new CoordinatorResult();
 
     /// The groups that have changed since their last reconciliation. Reconciliation waits for the
@@ -50,16 +36,8 @@ public final class GroupCoordinatorShard {
     /// thousand.
     private final SortedSet<String> dirtyGroups = new TreeSet<>();
 
-    /// The actions that the caller must perform.
-    ///
-    /// @param records the records to append in order and then confirm with [#onCommitted]; usually
-    ///   empty
-    /// @param effects the effects to deliver now, in order
-    public record Output(List<GroupStateRecord> records, List<GroupEffect> effects) {
-
-        /// No records and no effects.
-        public static final Output NONE = new Output(List.of(), List.of());
-    }
+    /// An event and the id of its group.
+    public record Input(String group, GroupEvent event) {}
 
     /// Creates a shard without a memory limit.
     public GroupCoordinatorShard(GroupCoordinatorSettings settings) {
@@ -74,7 +52,7 @@ public final class GroupCoordinatorShard {
         this.settings = settings;
     }
 
-    /// Applies a record that was read from the log. Records must be replayed in log order.
+    @Override
     public void replay(GroupStateRecord record) {
         var group = group(record.group());
         group.replay(record);
@@ -85,18 +63,17 @@ public final class GroupCoordinatorShard {
     }
 
     /// Releases the memory of all groups. The shard must not be used afterwards.
+    @Override
     public void close() {
         groups.values().forEach(Group::release);
     }
 
-    /// Starts coordinating after the whole log has been replayed.
-    ///
-    /// @param current must be at least as new as the metadata offset of every record
-    public Output onLoaded(ClusterImage current, CoordinatorTimestamp time) {
+    @Override
+    public void onLoaded(ClusterImage current, CoordinatorTimestamp time) {
         configs = current.configs();
         groups.values().removeIf(group -> group.hasNoState());
-        groups.values().forEach(group -> group.onLoaded(time));
-        return onMetadataChanged(current, time);
+        groups.values().forEach(group -> group.onLoaded(time, pending));
+        onMetadataChanged(current, time);
     }
 
     /// Returns snapshots of all groups, sorted by name.
@@ -104,21 +81,27 @@ public final class GroupCoordinatorShard {
         return groups.values().stream().map(group -> group.snapshot(image)).toList();
     }
 
-    /// Handles an event for the group `name`.
-    public Output handle(String name, GroupEvent event, CoordinatorTimestamp time) {
+    @Override
+    public void handle(Input input, CoordinatorTimestamp time) {
+        var name = input.group();
         boolean isNew = !groups.containsKey(name);
         var group = group(name);
-        group.handle(event, time, image, pending);
+        group.handle(input.event(), time, image, pending);
         if (isNew && group.isBlank()) {
             groups.remove(name);
         } else {
             dirtyGroups.add(name);
         }
-        return advance(time);
     }
 
-    /// Applies a new metadata image.
-    public Output onMetadataChanged(ClusterImage current, CoordinatorTimestamp time) {
+    @Override
+    public boolean isDisconnect(Input input) {
+        return input.event() instanceof GroupEvent.Disconnected
+                || input.event() instanceof GroupEvent.Classic(ClassicRequest.ConnectionClosed _);
+    }
+
+    @Override
+    public void onMetadataChanged(ClusterImage current, CoordinatorTimestamp time) {
         boolean topicsChanged = !current.topics().equals(image.topics());
         if (!current.brokers().equals(image.brokers())) {
             var incarnations =
@@ -135,38 +118,23 @@ public final class GroupCoordinatorShard {
             groups.values().forEach(Group::onTopicsChanged);
             dirtyGroups.addAll(groups.keySet());
         }
-        return advance(time);
     }
 
     /// Expires members and offsets whose timeouts have passed.
-    public Output tick(CoordinatorTimestamp time) {
+    @Override
+    public void tick(CoordinatorTimestamp time) {
         groups.values().forEach(group -> group.expire(time, pending));
         dirtyGroups.addAll(groups.keySet());
-        return advance(time);
     }
 
     /// Returns the monotonic time at which the next membership deadline needs a [#tick], or
     /// [Long#MAX_VALUE] if there is none.
+    @Override
     public long deadlineMs() {
         return groups.values().stream()
                 .mapToLong(Group::deadlineMs)
                 .min()
                 .orElse(MemberSession.NEVER);
-    }
-
-    /// Confirms that the records of the last [Output] are committed.
-    ///
-    /// @throws IllegalStateException if no append is in flight
-    public Output onCommitted(CoordinatorTimestamp time) {
-        if (inFlight == null) {
-            throw new IllegalStateException("no append of group records is in flight");
-        }
-        var committedEffects = inFlight.onCommitted(time);
-        inFlight = null;
-        var after = advance(time);
-        var effects = new ArrayList<>(committedEffects);
-        effects.addAll(after.effects());
-        return new Output(after.records(), effects);
     }
 
     private Group group(String name) {
@@ -181,10 +149,8 @@ public final class GroupCoordinatorShard {
                                 memory));
     }
 
-    private Output advance(CoordinatorTimestamp time) {
-        if (inFlight != null) {
-            return Output.NONE;
-        }
+    @Override
+    public Result<GroupEffect, GroupStateRecord> drain(CoordinatorTimestamp time) {
         for (var name : dirtyGroups) {
             var group = group(name);
             group.reconcile(image, time, pending);
@@ -195,11 +161,6 @@ public final class GroupCoordinatorShard {
         dirtyGroups.clear();
         var result = pending;
         pending = new CoordinatorResult();
-        var records = result.records();
-        if (records.isEmpty()) {
-            return new Output(List.of(), result.onCommitted(time));
-        }
-        inFlight = result;
-        return new Output(records, List.of());
+        return result;
     }
 }

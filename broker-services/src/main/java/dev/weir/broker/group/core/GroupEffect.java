@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
+import dev.weir.broker.coordinator.core.CoordinatorShard;
 import dev.weir.broker.group.classic.core.ClassicGroupError;
 import dev.weir.broker.group.classic.core.ClassicResponse;
 import dev.weir.common.TopicIdPartition;
@@ -14,10 +15,15 @@ import java.util.SortedMap;
 ///
 /// Effects are delivered in order, and only after all earlier records are committed, so the
 /// recipient can rely on them even after a coordinator failover.
-public sealed interface GroupEffect {
+public sealed interface GroupEffect extends CoordinatorShard.Effect {
 
-    /// Returns the id of the stream or call that receives this effect.
-    long recipient();
+    @Override
+    default boolean isFinal() {
+        return switch (this) {
+            case Assigned _, StreamCommitResponse _ -> false;
+            case StreamEnded _, MemberLeft _, Response _ -> true;
+        };
+    }
 
     /// The single response to a call. All other effects go to streams.
     sealed interface Response extends GroupEffect {}

@@ -196,7 +196,8 @@ class ConsumerGroupTest {
         for (int end = 0; end <= groups.log.size(); end++) {
             var next = new GroupCoordinatorShard(GroupFixture.SETTINGS);
             groups.log.subList(0, end).forEach(next::replay);
-            assertThatNoException().isThrownBy(() -> next.onLoaded(groups.image, groups.time()));
+            next.onLoaded(groups.image, groups.time());
+            assertThatNoException().isThrownBy(() -> next.drain(groups.time()));
         }
     }
 
@@ -398,6 +399,23 @@ class ConsumerGroupTest {
         assertThat(groups.shard.groups()).isEmpty();
         groups.failOver();
         assertThat(groups.shard.groups()).isEmpty();
+    }
+
+    @Test
+    void keepsOldOffsetsWhenFailoverInterruptsLeaveOfLastMember() {
+        groups.createTopic("t", 1);
+        long first = groups.join("t");
+        groups.commit(first, 1, partition("t", 0), 9);
+        groups.advanceTime(5_000_000);
+        groups.handle(new GroupEvent.Left(first));
+
+        while (!(groups.log.getLast() instanceof GroupStateRecord.MemberRemoved)) {
+            groups.log.removeLast();
+        }
+        groups.failOver();
+        groups.advanceTime(1);
+
+        assertThat(offset("t", 0)).isEqualTo(9);
     }
 
     @Test

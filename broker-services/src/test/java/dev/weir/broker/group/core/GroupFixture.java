@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
+import dev.weir.broker.coordinator.core.CoordinatorShard;
+import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.broker.group.classic.core.ClassicRequest;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.common.ConfigScope;
@@ -51,7 +53,7 @@ public final class GroupFixture {
     public long nowMs = 1_000;
     private long lastCallId;
     private int lastMemberId;
-    private int pendingAppends;
+    private CoordinatorShard.@Nullable Result<GroupEffect, GroupStateRecord> inFlight;
 
     public CoordinatorTimestamp time() {
         return new CoordinatorTimestamp(nowMs, 1_700_000_000_000L + nowMs);
@@ -69,7 +71,8 @@ public final class GroupFixture {
             records.add(new PartitionCreated(id, partition, onNode(1)));
         }
         image = image.with(records);
-        apply(shard.onMetadataChanged(image, time()));
+        shard.onMetadataChanged(image, time());
+        drain();
     }
 
     /// Creates a topic with one partition on each of the given nodes, in order.
@@ -80,7 +83,8 @@ public final class GroupFixture {
             records.add(new PartitionCreated(topicId(name), partition, onNode(nodes[partition])));
         }
         image = image.with(records);
-        apply(shard.onMetadataChanged(image, time()));
+        shard.onMetadataChanged(image, time());
+        drain();
     }
 
     /// Sets a configuration key of the group.
@@ -92,7 +96,8 @@ public final class GroupFixture {
                                         new ConfigScope.Group(GROUP),
                                         key,
                                         Integer.toString(value))));
-        apply(shard.onMetadataChanged(image, time()));
+        shard.onMetadataChanged(image, time());
+        drain();
     }
 
     /// Registers and unfences a node.
@@ -111,22 +116,26 @@ public final class GroupFixture {
         image =
                 image.with(
                         List.of(new BrokerRegistered(registration), new BrokerUnfenced(nodeId, 1)));
-        apply(shard.onMetadataChanged(image, time()));
+        shard.onMetadataChanged(image, time());
+        drain();
     }
 
     void fenceNode(int nodeId) {
         image = image.with(List.of(new BrokerFenced(nodeId, 1)));
-        apply(shard.onMetadataChanged(image, time()));
+        shard.onMetadataChanged(image, time());
+        drain();
     }
 
     void addPartition(String topic, int number) {
         image = image.with(List.of(new PartitionCreated(topicId(topic), number, onNode(1))));
-        apply(shard.onMetadataChanged(image, time()));
+        shard.onMetadataChanged(image, time());
+        drain();
     }
 
     public void deleteTopic(String name) {
         image = image.with(List.of(new TopicDeleted(topicId(name))));
-        apply(shard.onMetadataChanged(image, time()));
+        shard.onMetadataChanged(image, time());
+        drain();
     }
 
     private static PartitionState onNode(int node) {
@@ -248,7 +257,12 @@ public final class GroupFixture {
     }
 
     public void handle(GroupEvent event) {
-        apply(shard.handle(GROUP, event, time()));
+        handle(GROUP, event);
+    }
+
+    void handle(String group, GroupEvent event) {
+        shard.handle(new GroupCoordinatorShard.Input(group, event), time());
+        drain();
     }
 
     public void commit(long stream, long epoch, TopicIdPartition partition, long offset) {
@@ -274,7 +288,8 @@ public final class GroupFixture {
 
     public void advanceTime(long ms) {
         nowMs += ms;
-        apply(shard.tick(time()));
+        shard.tick(time());
+        drain();
     }
 
     /// Acknowledges each member's latest assignment until no more effects are produced.
@@ -322,26 +337,32 @@ public final class GroupFixture {
     /// Simulates a coordinator failover by replaying the log into a new shard.
     void failOver() {
         shard = new GroupCoordinatorShard(SETTINGS);
-        pendingAppends = 0;
+        inFlight = null;
         log.forEach(shard::replay);
-        apply(shard.onLoaded(image, time()));
+        shard.onLoaded(image, time());
+        drain();
     }
 
     /// Commits all pending appends.
     void commitLog() {
-        while (pendingAppends > 0) {
-            pendingAppends--;
-            apply(shard.onCommitted(time()));
+        while (inFlight != null) {
+            effects.addAll(inFlight.onCommitted(time()));
+            inFlight = null;
+            drain();
         }
     }
 
-    private void apply(GroupCoordinatorShard.Output output) {
-        effects.addAll(output.effects());
-        if (output.records().isEmpty()) {
+    private void drain() {
+        if (inFlight != null) {
             return;
         }
-        log.addAll(output.records());
-        pendingAppends++;
+        var result = shard.drain(time());
+        if (result.records().isEmpty()) {
+            effects.addAll(result.onCommitted(time()));
+            return;
+        }
+        log.addAll(result.records());
+        inFlight = result;
         if (!isLogSlow) {
             commitLog();
         }

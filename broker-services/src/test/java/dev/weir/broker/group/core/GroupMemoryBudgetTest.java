@@ -122,7 +122,8 @@ class GroupMemoryBudgetTest {
         var next = new GroupCoordinatorShard(GroupFixture.SETTINGS, smaller);
 
         groups.log.forEach(next::replay);
-        var _ = next.onLoaded(groups.image, groups.time());
+        next.onLoaded(groups.image, groups.time());
+        var _ = next.drain(groups.time());
 
         assertThat(next.groups()).hasSize(1);
         assertThat(smaller.usedBytes()).isEqualTo(memory.usedBytes());
@@ -147,7 +148,7 @@ class GroupMemoryBudgetTest {
         groups.setOffset(partition("small", 0), 7);
         groups.handle(new GroupEvent.DescribeGroup(100));
         groups.handle(new GroupEvent.DescribeGroup(101));
-        var _ = groups.shard.handle("unknown", new GroupEvent.DescribeGroup(102), groups.time());
+        groups.handle("unknown", new GroupEvent.DescribeGroup(102));
         assertThat(groups.shard.groups()).hasSize(1);
 
         groups.commitLog();
@@ -164,10 +165,7 @@ class GroupMemoryBudgetTest {
                         1,
                         NON_MEMBER,
                         new TreeMap<>(Map.of(partition("small", partition), offset)));
-        var output = groups.shard.handle(group, event, groups.time());
-        if (!output.records().isEmpty()) {
-            output = groups.shard.onCommitted(groups.time());
-        }
-        return ((GroupEffect.OffsetCommitResponse) output.effects().getFirst()).error();
+        groups.handle(group, event);
+        return ((GroupEffect.OffsetCommitResponse) groups.effects.getLast()).error();
     }
 }

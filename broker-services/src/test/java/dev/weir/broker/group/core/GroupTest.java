@@ -259,6 +259,44 @@ class GroupTest {
     }
 
     @Test
+    void retentionStartsAtFailoverThatInterruptsReplacementOfAllMembers() {
+        groups.createTopic("t", 2);
+        var identity = joinClassic();
+        groups.commitOffset(identity, partition("t", 0), 8);
+        groups.nowMs += 5_000_000;
+        groups.log.add(
+                new GroupStateRecord.ClassicMemberRemoved(GroupFixture.GROUP, identity.memberId()));
+
+        groups.failOver();
+        groups.advanceTime(999_999);
+        assertThat(groups.snapshot().offsets()).hasSize(1);
+        groups.failOver();
+        groups.advanceTime(1);
+
+        assertThat(groups.shard.groups()).isEmpty();
+    }
+
+    @Test
+    void retentionStartsWhenLastMemberLeavesWhileMemberIdIsPending() {
+        groups.createTopic("t", 2);
+        var identity = joinClassic();
+        groups.commitOffset(identity, partition("t", 0), 8);
+        groups.nowMs += 5_000_000;
+        groups.request(
+                call ->
+                        new GroupEvent.Classic(
+                                new ClassicRequest.Join(
+                                        call, "c2", classicMember(), "consumer", true, true)));
+        groups.request(
+                call -> new GroupEvent.Classic(new ClassicRequest.Leave(call, List.of(identity))));
+
+        assertThat(groups.log)
+                .contains(
+                        new GroupStateRecord.GroupEmptied(
+                                GroupFixture.GROUP, groups.time().wallMs()));
+    }
+
+    @Test
     void malformedConsumerProtocolParsesAsEmpty() {
         assertThat(ConsumerProtocolParser.topics(subscription("t"))).contains(List.of("t"));
         assertThat(ConsumerProtocolParser.topics(OpaqueBytes.EMPTY)).isEmpty();

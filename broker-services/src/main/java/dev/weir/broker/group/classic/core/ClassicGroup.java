@@ -63,6 +63,18 @@ public final class ClassicGroup {
         rebalance.resume(nowMs);
     }
 
+    /// Makes the loaded group empty if the log ends between the removal of all members and the next
+    /// generation.
+    ///
+    /// @return whether it did
+    public boolean completeInterruptedRemoval(ClassicGroupOutput output) {
+        boolean isInterrupted = isEmpty() && rebalance.generation().members() > 0;
+        if (isInterrupted) {
+            rebalance.transitionToEmpty(output);
+        }
+        return isInterrupted;
+    }
+
     /// Returns whether the group has neither members nor pending member ids.
     public boolean isEmpty() {
         return sessions.isEmpty() && pendingIds.isEmpty();
@@ -75,7 +87,12 @@ public final class ClassicGroup {
 
     /// Returns whether the group is empty and has no generation to retain.
     public boolean hasNoState() {
-        return isEmpty() && rebalance.generation().equals(Generation.NONE);
+        return isEmpty() && !hasGeneration();
+    }
+
+    /// Returns whether the group has completed a join since it was created.
+    public boolean hasGeneration() {
+        return !rebalance.generation().equals(Generation.NONE);
     }
 
     /// Deletes the generation. Must be called only while the group has no members.

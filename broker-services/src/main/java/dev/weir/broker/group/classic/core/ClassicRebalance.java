@@ -231,7 +231,7 @@ final class ClassicRebalance {
                 });
     }
 
-    private void transitionToEmpty(ClassicGroupOutput output) {
+    void transitionToEmpty(ClassicGroupOutput output) {
         state = ClassicGroupState.EMPTY;
         if (!generation.equals(Generation.NONE)) {
             generation = new Generation(generation.number() + 1, protocolType, "", "", 0);

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.group.core;
+package dev.weir.broker.coordinator.core;
 
-/// The monotonic and wall-clock time at which the group coordinator processes an event.
+/// The monotonic and wall-clock time at which a coordinator processes an event.
 ///
 /// @param nowMs the monotonic time, for timeouts
 /// @param wallMs milliseconds since the Unix epoch, for timestamps that outlive a coordinator
-/// @param mayExpire whether the wall clock is reliable enough to expire groups and offsets
+/// @param mayExpire whether the wall clock is reliable enough to expire stored state
 public record CoordinatorTimestamp(long nowMs, long wallMs, boolean mayExpire) {
 
     /// Creates a time whose wall clock is considered reliable.

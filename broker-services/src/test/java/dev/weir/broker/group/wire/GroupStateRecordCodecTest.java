@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.group;
+package dev.weir.broker.group.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -79,11 +79,12 @@ class GroupStateRecordCodecTest {
     @ParameterizedTest
     @MethodSource("records")
     void recordsRoundTrip(GroupStateRecord record) throws InvalidProtocolBufferException {
-        var value = GroupStateRecordCodec.value(record, 99);
+        var codec = new GroupStateRecordCodec();
+        var value = codec.value(record, 99);
 
         var stored =
-                GroupStateRecordCodec.decode(
-                        ByteBuffer.wrap(GroupStateRecordCodec.key(record)),
+                codec.decode(
+                        ByteBuffer.wrap(codec.key(record)),
                         value == null ? null : ByteBuffer.wrap(value));
 
         assertThat(stored.record()).isEqualTo(record);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.group;
+package dev.weir.broker.coordinator;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.ConfigKeys;
@@ -12,42 +12,34 @@ import dev.weir.record.Murmur2;
 
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// Defines `__consumer_offsets`, the internal topic that stores group state and committed offsets.
-/// Each group maps to one of its partitions, whose leader coordinates the group.
-public final class OffsetsTopic {
-
-    /// The topic name, the same as in Kafka.
-    public static final String NAME = "__consumer_offsets";
-
-    /// The partition count. It can never change, because it determines the partition of each group.
-    /// It exceeds the node count of a cluster so that groups spread over all nodes; unused
-    /// partitions cost nothing.
-    public static final int PARTITIONS = 24;
-
-    /// Small, because a new coordinator replays the partition, and the uncompacted part is mostly
-    /// the active segment.
-    private static final int SEGMENT_BYTES = 16 * 1024 * 1024;
-
-    private OffsetsTopic() {}
+/// Defines the compacted internal topic that stores a coordinator's state. Each key, such as a
+/// group id, maps to one of its partitions, whose leader is the coordinator for that key.
+///
+/// @param partitionCount can never change, because it determines the partition of each key. It
+///   should exceed the node count of a cluster so that keys spread over all nodes; unused
+///   partitions cost nothing
+/// @param configs the topic's configuration, apart from the cleanup policy
+public record CoordinatorTopic(String name, int partitionCount, Map<String, String> configs) {
 
     /// Returns the topic, or empty if it has not been created yet.
-    public static Optional<TopicImage> find(ClusterImage image) {
-        return image.topics().topic(NAME);
+    public Optional<TopicImage> find(ClusterImage image) {
+        return image.topics().topic(name);
     }
 
     /// Returns the topic's partitions, or an empty list if it has not been created yet.
-    public static List<PartitionState> partitions(ClusterImage image) {
+    public List<PartitionState> partitions(ClusterImage image) {
         return find(image).<List<PartitionState>>map(TopicImage::partitions).orElse(List.of());
     }
 
     /// Returns the topic's replication factor or, before it exists, the one it would be created
     /// with.
-    public static int replicationFactor(ClusterImage image) {
+    public int replicationFactor(ClusterImage image) {
         var partitions = partitions(image);
         return partitions.isEmpty()
                 ? initialReplicationFactor(image)
@@ -61,29 +53,28 @@ public final class OffsetsTopic {
                 TopicReplicationConfig.INTERNAL_REPLICATION_FACTOR);
     }
 
-    /// Returns the partition that stores `group`, chosen by the Murmur2 hash of the group id.
-    public static TopicIdPartition partitionOf(String group, TopicImage topic) {
-        int hash = Murmur2.hash(group.getBytes(StandardCharsets.UTF_8)) & Integer.MAX_VALUE;
+    /// Returns the partition that stores `key`, chosen by its Murmur2 hash.
+    public static TopicIdPartition partitionOf(String key, TopicImage topic) {
+        int hash = Murmur2.hash(key.getBytes(StandardCharsets.UTF_8)) & Integer.MAX_VALUE;
         return new TopicIdPartition(topic.topicId(), hash % topic.partitions().size());
     }
 
     /// Returns the command that creates the topic.
     ///
-    /// Groups must survive the loss of a node even if the first group appears while nodes are down.
+    /// The state must survive the loss of a node even if the topic is created while nodes are down.
     /// The replication factor is therefore based on registered brokers, not live ones, and the
     /// controller rejects the command until enough brokers are live.
     ///
     /// @param validateOnly whether only to validate the command, without creating the topic
-    public static ControllerCommand createCommand(ClusterImage image, boolean validateOnly) {
-        var configs = new TreeMap<String, String>();
-        configs.put(ConfigKeys.CLEANUP_POLICY.name(), ConfigKeys.COMPACT);
-        configs.put(ConfigKeys.SEGMENT_BYTES.name(), Integer.toString(SEGMENT_BYTES));
+    public ControllerCommand createCommand(ClusterImage image, boolean validateOnly) {
+        var allConfigs = new TreeMap<>(configs);
+        allConfigs.put(ConfigKeys.CLEANUP_POLICY.name(), ConfigKeys.COMPACT);
         return new ControllerCommand.CreateTopic(
                 UUID.randomUUID(),
-                NAME,
-                OptionalInt.of(PARTITIONS),
+                name,
+                OptionalInt.of(partitionCount),
                 OptionalInt.of(initialReplicationFactor(image)),
-                configs,
+                allConfigs,
                 validateOnly,
                 true);
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.group;
+package dev.weir.broker.group.wire;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -11,6 +11,7 @@ import dev.weir.api.internal.v1.GroupValue;
 import dev.weir.api.internal.v1.InitialPartitionCountValue;
 import dev.weir.api.internal.v1.MemberValue;
 import dev.weir.api.internal.v1.OffsetValue;
+import dev.weir.broker.coordinator.CoordinatorRecordCodec;
 import dev.weir.broker.group.core.AssignmentStrategy;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupStateRecord;
@@ -33,17 +34,10 @@ import java.util.UUID;
 
 /// Encodes and decodes [GroupStateRecord]s as the keys and values of `__consumer_offsets`. The
 /// schema is `weir/internal/v1/groups.proto`.
-final class GroupStateRecordCodec {
+public final class GroupStateRecordCodec implements CoordinatorRecordCodec<GroupStateRecord> {
 
-    private GroupStateRecordCodec() {}
-
-    /// A group record read from the log.
-    ///
-    /// @param metadataOffset the offset of the coordinator's metadata image when it wrote the
-    ///   record; 0 for a tombstone
-    record StoredRecord(GroupStateRecord record, long metadataOffset) {}
-
-    static byte[] key(GroupStateRecord record) {
+    @Override
+    public byte[] key(GroupStateRecord record) {
         var key = GroupKey.newBuilder().setGroup(record.group());
         switch (record.key()) {
             case GroupStateRecord.Key.OfMember(_, var memberId) -> key.setMemberId(memberId);
@@ -63,10 +57,8 @@ final class GroupStateRecordCodec {
         return key.build().toByteArray();
     }
 
-    /// Returns the encoded value, or null if the record is a tombstone.
-    ///
-    /// @param metadataOffset the offset of the metadata image that the record is based on
-    static byte @Nullable [] value(GroupStateRecord record, long metadataOffset) {
+    @Override
+    public byte @Nullable [] value(GroupStateRecord record, long metadataOffset) {
         var value = GroupValue.newBuilder().setMetadataOffset(metadataOffset);
         switch (record) {
             case GroupStateRecord.MemberSaved(_, var member) -> value.setMember(value(member));
@@ -90,10 +82,8 @@ final class GroupStateRecordCodec {
         return value.build().toByteArray();
     }
 
-    /// Decodes a record. A null value is a tombstone.
-    ///
-    /// @throws InvalidProtocolBufferException if the bytes are not a valid group record
-    static StoredRecord decode(ByteBuffer keyBytes, @Nullable ByteBuffer valueBytes)
+    @Override
+    public Stored<GroupStateRecord> decode(ByteBuffer keyBytes, @Nullable ByteBuffer valueBytes)
             throws InvalidProtocolBufferException {
         var key = GroupKey.parseFrom(keyBytes.duplicate());
         var value =
@@ -155,7 +145,7 @@ final class GroupStateRecordCodec {
                             throw new InvalidProtocolBufferException(
                                     "the key of the group record has no subject");
                 };
-        return new StoredRecord(record, value.getMetadataOffset());
+        return new Stored<>(record, value.getMetadataOffset());
     }
 
     private static GroupStateRecord initialCountRecord(

@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.coordinator;
+
+import dev.weir.broker.coordinator.core.CoordinatorShard;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.ImageDelta;
+import dev.weir.metadata.image.TopicImage;
+import dev.weir.metadata.watch.ImageListener;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.IntFunction;
+
+/// Runs a [CoordinatorShard] for each partition of a [CoordinatorTopic] that this node leads. A
+/// shard receives events only after the whole log has been replayed, and its effects are delivered
+/// only after all earlier records are committed. The next coordinator therefore knows everything
+/// that a client has been told.
+///
+/// Thread-safe. All work and all listener calls run on the thread of the [CoordinatorEnvironment].
+/// The owner must subscribe the runtime to metadata changes.
+///
+/// @param <S> the type of shards; see [CoordinatorShard] for the other parameters
+public final class CoordinatorRuntime<
+                S extends CoordinatorShard<E, F, R>, E, F extends CoordinatorShard.Effect, R>
+        implements ImageListener, AutoCloseable {
+
+    /// The longest pause between two checks for timeouts. A known deadline shortens it.
+    private static final long TICK_MS = 100;
+
+    /// The parts that differ between coordinators.
+    ///
+    /// @param newShard creates an empty shard for a partition index
+    /// @param sender receives the effects that are not for a stream or call; must not block
+    /// @param sweepIntervalMs the interval at which shards tick even without a deadline
+    public record Definition<S, F, R>(
+            CoordinatorTopic topic,
+            CoordinatorRecordCodec<R> codec,
+            IntFunction<S> newShard,
+            Consumer<F> sender,
+            long sweepIntervalMs) {}
+
+    private final int nodeId;
+    private final Definition<S, F, R> definition;
+    private final CoordinatorEnvironment environment;
+    private final Map<TopicIdPartition, ShardRuntime<S, E, F, R>> shards = new HashMap<>();
+    private final AtomicLong lastCallId = new AtomicLong(CoordinatorShard.Effect.NO_CALL);
+    private final AtomicBoolean isImagePending = new AtomicBoolean();
+    private volatile boolean isClosed;
+    private boolean isTickScheduled;
+
+    /// Creates the runtime of the node `nodeId`. It loads no shard before the first metadata image.
+    public CoordinatorRuntime(
+            int nodeId, Definition<S, F, R> definition, CoordinatorEnvironment environment) {
+        this.nodeId = nodeId;
+        this.definition = definition;
+        this.environment = environment;
+        environment.schedule(definition.sweepIntervalMs(), this::sweep);
+    }
+
+    /// Returns a new, unique id for a stream or call.
+    public long nextCallId() {
+        return lastCallId.incrementAndGet();
+    }
+
+    /// Submits an event to a shard.
+    ///
+    /// @param partitionOf selects the shard's partition of the coordinator's topic
+    /// @param listener receives the effects for `callId`, or is notified that this node is not the
+    ///   coordinator, which includes the time in which the shard is loading
+    public void submit(
+            Function<TopicImage, TopicIdPartition> partitionOf,
+            long callId,
+            E event,
+            CoordinatorListener<F> listener) {
+        environment.execute(
+                () -> {
+                    var topic = definition.topic().find(environment.image());
+                    var shard = topic.map(partitionOf).map(shards::get).orElse(null);
+                    if (shard != null) {
+                        // Apply the latest image first, so that a topic that this node already
+                        // knows is not mistaken for a deleted one.
+                        shard.applyLatestImage();
+                    }
+                    if (shard != null && shard.isActive()) {
+                        shard.submit(callId, event, listener);
+                    } else {
+                        listener.onNotCoordinator();
+                    }
+                });
+    }
+
+    /// Runs a query on each shard, whose state may include changes that are not committed yet.
+    ///
+    /// @return the concatenated results; empty unless all partitions that this node leads are
+    ///   loaded
+    public <T> CompletableFuture<Optional<List<T>>> readAll(Function<S, List<T>> query) {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    if (!shards.keySet().equals(ledPartitions().keySet())
+                            || !shards.values().stream().allMatch(ShardRuntime::isActive)) {
+                        return Optional.empty();
+                    }
+                    var results = new ArrayList<T>();
+                    shards.values().forEach(each -> results.addAll(query.apply(each.shard())));
+                    return Optional.of(results);
+                },
+                environment);
+    }
+
+    @Override
+    public void onSnapshot(ClusterImage image) {
+        // Changes that arrive together are applied once.
+        if (isImagePending.compareAndSet(false, true)) {
+            environment.execute(this::followLeadership);
+        }
+    }
+
+    @Override
+    public void onDelta(ClusterImage image, ImageDelta delta) {
+        onSnapshot(image);
+    }
+
+    /// Closes all shards. Open streams and calls are notified that this node is no longer the
+    /// coordinator.
+    @Override
+    public void close() {
+        isClosed = true;
+        environment.execute(this::followLeadership);
+    }
+
+    /// Returns the leader epoch of each partition that this node must coordinate.
+    private Map<TopicIdPartition, Integer> ledPartitions() {
+        var epochs = new HashMap<TopicIdPartition, Integer>();
+        var topic = definition.topic().find(environment.image()).orElse(null);
+        for (int i = 0; !isClosed && topic != null && i < topic.partitions().size(); i++) {
+            var state = topic.partitions().get(i);
+            if (state.isLedBy(nodeId)) {
+                epochs.put(new TopicIdPartition(topic.topicId(), i), state.leaderEpoch());
+            }
+        }
+        return epochs;
+    }
+
+    private void followLeadership() {
+        isImagePending.set(false);
+        var epochs = ledPartitions();
+        for (var id : List.copyOf(shards.keySet())) {
+            var shard = Objects.requireNonNull(shards.get(id));
+            if (shard.leaderEpoch() != epochs.getOrDefault(id, -1) || shard.mayReload()) {
+                shards.remove(id);
+                shard.close();
+            }
+        }
+        epochs.forEach(this::coordinate);
+    }
+
+    private void coordinate(TopicIdPartition id, int leaderEpoch) {
+        var shard = shards.get(id);
+        var replica = environment.replica(id);
+        if (shard == null && replica.isPresent()) {
+            shard =
+                    new ShardRuntime<>(
+                            definition,
+                            environment,
+                            replica.get(),
+                            leaderEpoch,
+                            this::scheduleTick);
+            shards.put(id, shard);
+            shard.start();
+        }
+        if (shard == null || shard.isClosed()) {
+            scheduleTick();
+        } else {
+            shard.applyLatestImage();
+        }
+    }
+
+    private void scheduleTick() {
+        scheduleTickIn(TICK_MS);
+    }
+
+    private void scheduleTickIn(long delayMs) {
+        if (!isTickScheduled) {
+            isTickScheduled = true;
+            environment.schedule(delayMs, this::tick);
+        }
+    }
+
+    private void tick() {
+        isTickScheduled = false;
+        long nowMs = environment.now().nowMs();
+        shards.values().stream()
+                .filter(shard -> shard.deadlineMs() <= nowMs)
+                .forEach(ShardRuntime::tick);
+        followLeadership();
+        long deadlineMs =
+                shards.values().stream()
+                        .mapToLong(ShardRuntime::deadlineMs)
+                        .reduce(Long.MAX_VALUE, Math::min);
+        if (deadlineMs < Long.MAX_VALUE) {
+            scheduleTickIn(deadlineMs > nowMs ? Math.min(TICK_MS, deadlineMs - nowMs) : TICK_MS);
+        }
+    }
+
+    private void sweep() {
+        environment.schedule(definition.sweepIntervalMs(), this::sweep);
+        shards.values().forEach(ShardRuntime::tick);
+    }
+}

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.coordinator;
+
+import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
+import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.mailbox.NamedThreadFactory;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.timing.PauseDetector;
+import dev.weir.replica.Partition;
+import dev.weir.replica.storage.PartitionRegistry;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.Optional;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+
+/// The environment of a coordinator on a running node, with one dedicated thread.
+///
+/// The thread's queue holds only the in-flight events of streams and calls, which their owners
+/// bound.
+public final class NodeCoordinatorEnvironment implements CoordinatorEnvironment, AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(NodeCoordinatorEnvironment.class);
+
+    private final MetadataSource metadata;
+    private final PartitionRegistry partitions;
+    private final BooleanSupplier mayExpire;
+    private final ScheduledThreadPoolExecutor executor;
+
+    /// @param name the name of the thread, without the prefix `weir-`
+    /// @param mayExpire whether this node's wall clock is reliable enough to expire stored state
+    public NodeCoordinatorEnvironment(
+            String name,
+            MetadataSource metadata,
+            PartitionRegistry partitions,
+            BooleanSupplier mayExpire) {
+        this.metadata = metadata;
+        this.partitions = partitions;
+        this.mayExpire = mayExpire;
+        executor =
+                new ScheduledThreadPoolExecutor(
+                        1, new NamedThreadFactory(name), new ThreadPoolExecutor.DiscardPolicy());
+        executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    }
+
+    @Override
+    public void schedule(long delayMs, Runnable task) {
+        var _ = executor.schedule(() -> run(task), delayMs, TimeUnit.MILLISECONDS);
+    }
+
+    private static void run(Runnable task) {
+        try {
+            task.run();
+        } catch (RuntimeException e) {
+            LOG.error("Unexpected error in a coordinator", e);
+        }
+    }
+
+    @Override
+    public CoordinatorTimestamp now() {
+        return new CoordinatorTimestamp(
+                // Exclude process pauses: heartbeats cannot be received during them.
+                PauseDetector.instance().runningMs(),
+                System.currentTimeMillis(),
+                mayExpire.getAsBoolean());
+    }
+
+    @Override
+    public ClusterImage image() {
+        return metadata.image();
+    }
+
+    @Override
+    public Optional<Partition> replica(TopicIdPartition id) {
+        return partitions.find(id);
+    }
+
+    /// Stops the thread after the tasks that are already due. Later tasks are discarded.
+    @Override
+    public void close() {
+        executor.shutdown();
+    }
+}

@@ -1,0 +1,233 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.coordinator;
+
+import dev.weir.broker.coordinator.core.CoordinatorShard;
+import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.replica.Partition;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+
+/// Runs the [CoordinatorShard] of one partition for one leader epoch. It replays the log, then
+/// processes events, appends the resulting records and delivers the effects until it is closed.
+///
+/// Not thread-safe: used only on the coordinator thread.
+final class ShardRuntime<
+                S extends CoordinatorShard<E, F, R>, E, F extends CoordinatorShard.Effect, R>
+        implements CoordinatorLog.Owner<R> {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ShardRuntime.class);
+
+    /// The minimum interval between loads that end in an exception, which is likely to recur.
+    private static final long RELOAD_INTERVAL_MS = 1_000;
+
+    private enum State {
+        REPLAYING,
+        /// Waiting until the metadata image is at least as new as the replayed records, so that a
+        /// topic missing from the image is known to be deleted.
+        AWAITING_METADATA,
+        ACTIVE,
+        CLOSED
+    }
+
+    private final CoordinatorEnvironment environment;
+    private final TopicIdPartition id;
+    private final int leaderEpoch;
+    private final Runnable requestTick;
+    private final Consumer<F> sender;
+    private final S shard;
+    private final CoordinatorLog<R> log;
+    private final long startedAtMs;
+    private final Map<Long, CoordinatorListener<F>> listeners = new HashMap<>();
+    private State state = State.REPLAYING;
+    private long metadataOffset;
+    private long reloadAtMs = Long.MIN_VALUE;
+
+    /// The result whose records are being appended. At most one append is in flight.
+    private CoordinatorShard.@Nullable Result<F, R> inFlight;
+
+    /// @param leaderEpoch the epoch in which this node leads the partition
+    /// @param requestTick called when the shard has failed or may have a new deadline
+    ShardRuntime(
+            CoordinatorRuntime.Definition<S, F, R> definition,
+            CoordinatorEnvironment environment,
+            Partition partition,
+            int leaderEpoch,
+            Runnable requestTick) {
+        this.environment = environment;
+        this.id = partition.id();
+        this.leaderEpoch = leaderEpoch;
+        this.requestTick = requestTick;
+        this.sender = definition.sender();
+        this.shard = definition.newShard().apply(id.partition());
+        this.startedAtMs = environment.now().nowMs();
+        this.log =
+                new CoordinatorLog<>(partition, leaderEpoch, definition.codec(), environment, this);
+    }
+
+    S shard() {
+        return shard;
+    }
+
+    int leaderEpoch() {
+        return leaderEpoch;
+    }
+
+    boolean isActive() {
+        return state == State.ACTIVE;
+    }
+
+    boolean isClosed() {
+        return state == State.CLOSED;
+    }
+
+    /// Returns whether the shard has failed and a new one may replace it in the same leader epoch.
+    boolean mayReload() {
+        return isClosed() && !log.isAppending() && environment.now().nowMs() >= reloadAtMs;
+    }
+
+    void start() {
+        runUnlessClosed(log::replay);
+    }
+
+    @Override
+    public void onRecord(CoordinatorRecordCodec.Stored<R> stored) {
+        shard.replay(stored.record());
+        metadataOffset = Math.max(metadataOffset, stored.metadataOffset());
+    }
+
+    @Override
+    public void onReplayed() {
+        state = State.AWAITING_METADATA;
+        applyLatestImage();
+    }
+
+    void applyLatestImage() {
+        var image = environment.image();
+        if (state == State.AWAITING_METADATA && image.offset() >= metadataOffset) {
+            LOG.debug("Coordinating {} in leader epoch {}", id, leaderEpoch);
+            state = State.ACTIVE;
+            metadataOffset = image.offset();
+            decide(time -> shard.onLoaded(image, time));
+            requestTick.run();
+        } else if (isActive() && image.offset() > metadataOffset) {
+            metadataOffset = image.offset();
+            decide(time -> shard.onMetadataChanged(image, time));
+            requestTick.run();
+        }
+    }
+
+    /// @param callId the id of the stream or call whose listener receives the effects
+    void submit(long callId, E event, CoordinatorListener<F> listener) {
+        if (shard.isDisconnect(event)) {
+            listeners.remove(callId);
+        } else {
+            listeners.put(callId, listener);
+        }
+        decide(time -> shard.handle(event, time));
+        requestTick.run();
+    }
+
+    void tick() {
+        if (isActive()) {
+            decide(shard::tick);
+        }
+    }
+
+    long deadlineMs() {
+        return isActive() ? shard.deadlineMs() : Long.MAX_VALUE;
+    }
+
+    private void decide(Consumer<CoordinatorTimestamp> input) {
+        runUnlessClosed(
+                () -> {
+                    var time = environment.now();
+                    input.accept(time);
+                    if (inFlight == null) {
+                        drain(time);
+                    }
+                });
+    }
+
+    private void drain(CoordinatorTimestamp time) {
+        var result = shard.drain(time);
+        var records = result.records();
+        if (records.isEmpty()) {
+            result.onCommitted(time).forEach(this::deliver);
+        } else {
+            inFlight = result;
+            log.append(records, metadataOffset, time.wallMs());
+        }
+    }
+
+    @Override
+    public void onCommitted() {
+        var committed = Objects.requireNonNull(inFlight);
+        inFlight = null;
+        decide(time -> committed.onCommitted(time).forEach(this::deliver));
+        requestTick.run();
+    }
+
+    private void deliver(F effect) {
+        var listener = listeners.get(effect.recipient());
+        if (effect.recipient() == CoordinatorShard.Effect.NO_CALL) {
+            sender.accept(effect);
+        } else if (listener != null && effect.isFinal()) {
+            listeners.remove(effect.recipient());
+            if (!tryRun(() -> listener.onEffect(effect))) {
+                tryRun(listener::onNotCoordinator);
+            }
+        } else if (listener != null) {
+            // An exception reloads the shard, which would otherwise rely on an effect that is lost.
+            listener.onEffect(effect);
+        }
+    }
+
+    @Override
+    public void runUnlessClosed(Runnable task) {
+        if (!isClosed() && !tryRun(task)) {
+            // The state may be partially updated, so discard it and reload it from the log.
+            reloadAtMs = startedAtMs + RELOAD_INTERVAL_MS;
+            onFailure("internal error");
+        }
+    }
+
+    private boolean tryRun(Runnable task) {
+        try {
+            task.run();
+            return true;
+        } catch (RuntimeException e) {
+            LOG.error("Unexpected error in the coordinator of {}", id, e);
+            return false;
+        }
+    }
+
+    @Override
+    public void onFailure(String cause) {
+        LOG.atInfo()
+                .addKeyValue("partition", id)
+                .addKeyValue("epoch", leaderEpoch)
+                .addKeyValue("cause", cause)
+                .log("Stopped coordinating this partition");
+        close();
+        requestTick.run();
+    }
+
+    /// Stops coordinating and notifies all listeners. Another node, or a new shard on this node,
+    /// takes over. Idempotent.
+    void close() {
+        if (!isClosed()) {
+            state = State.CLOSED;
+            tryRun(shard::close);
+            listeners.values().forEach(listener -> tryRun(listener::onNotCoordinator));
+            listeners.clear();
+        }
+    }
+}

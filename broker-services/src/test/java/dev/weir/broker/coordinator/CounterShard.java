@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.coordinator;
+
+import dev.weir.broker.coordinator.core.CoordinatorShard;
+import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
+import dev.weir.metadata.image.ClusterImage;
+
+import org.jspecify.annotations.Nullable;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+
+/// A coordinator that has nothing to do with groups: one counter for each partition.
+final class CounterShard implements CoordinatorShard<CounterShard.Add, CounterShard.Total, Long> {
+
+    static final CoordinatorRecordCodec<Long> CODEC =
+            new CoordinatorRecordCodec<>() {
+                @Override
+                public byte[] key(Long total) {
+                    return new byte[] {1};
+                }
+
+                @Override
+                public byte[] value(Long total, long metadataOffset) {
+                    return ByteBuffer.allocate(16).putLong(total).putLong(metadataOffset).array();
+                }
+
+                @Override
+                public Stored<Long> decode(ByteBuffer key, @Nullable ByteBuffer value) {
+                    var bytes = Objects.requireNonNull(value).duplicate();
+                    return new Stored<>(bytes.getLong(), bytes.getLong());
+                }
+            };
+
+    /// Adds to the counter. 0 only reads it, and a negative amount makes the shard throw.
+    record Add(long callId, long amount, boolean isStream) {}
+
+    record Total(long recipient, long total, boolean isFinal) implements Effect {}
+
+    private record Changes(List<Long> records, List<Total> effects) implements Result<Total, Long> {
+
+        Changes() {
+            this(new ArrayList<>(), new ArrayList<>());
+        }
+
+        @Override
+        public List<Total> onCommitted(CoordinatorTimestamp time) {
+            return effects;
+        }
+    }
+
+    /// The time after the load at which the counter is reset, or 0 for never.
+    private final long resetAfterMs;
+
+    private Changes pending = new Changes();
+    private long total;
+    private long deadlineMs = Long.MAX_VALUE;
+    private int closeCount;
+
+    CounterShard(long resetAfterMs) {
+        this.resetAfterMs = resetAfterMs;
+    }
+
+    long total() {
+        return total;
+    }
+
+    int closeCount() {
+        return closeCount;
+    }
+
+    @Override
+    public void replay(Long record) {
+        total = record;
+    }
+
+    @Override
+    public void onLoaded(ClusterImage image, CoordinatorTimestamp time) {
+        deadlineMs = resetAfterMs > 0 ? time.nowMs() + resetAfterMs : Long.MAX_VALUE;
+    }
+
+    @Override
+    public void handle(Add add, CoordinatorTimestamp time) {
+        total += add.amount();
+        if (add.amount() < 0) {
+            throw new IllegalArgumentException("injected");
+        } else if (add.amount() > 0) {
+            pending.records().add(total);
+        }
+        pending.effects().add(new Total(add.callId(), total, !add.isStream()));
+    }
+
+    @Override
+    public boolean isDisconnect(Add add) {
+        return false;
+    }
+
+    @Override
+    public void onMetadataChanged(ClusterImage image, CoordinatorTimestamp time) {}
+
+    @Override
+    public void tick(CoordinatorTimestamp time) {
+        if (time.nowMs() >= deadlineMs) {
+            deadlineMs = Long.MAX_VALUE;
+            total = 0;
+            pending.records().add(total);
+            pending.effects().add(new Total(Effect.NO_CALL, total, true));
+        }
+    }
+
+    @Override
+    public long deadlineMs() {
+        return deadlineMs;
+    }
+
+    @Override
+    public Result<Total, Long> drain(CoordinatorTimestamp time) {
+        var changes = pending;
+        pending = new Changes();
+        return changes;
+    }
+
+    @Override
+    public void close() {
+        closeCount++;
+    }
+}

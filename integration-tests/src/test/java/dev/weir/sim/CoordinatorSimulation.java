@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import dev.weir.broker.group.core.GroupStateRecord;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/// The part that the group scenarios share: nodes that run the real [CoordinatorRuntime] with the
+/// real group shard and record codec, over models of the metadata and of the offsets partition.
+abstract class CoordinatorSimulation {
+
+    final SimulationEngine engine;
+    private final SimOffsetsLog log;
+    private final SimGroupMetadata metadata;
+    private final List<SimCoordinatorNode> nodes = new ArrayList<>();
+    private boolean isFaulty = true;
+
+    CoordinatorSimulation(long seed, boolean isTracing) {
+        engine = new SimulationEngine(seed, isTracing);
+        log = new SimOffsetsLog(this);
+        metadata = new SimGroupMetadata(this);
+    }
+
+    abstract CoordinatorCounters counters();
+
+    abstract SimOffsetsLog.Plan logPlan();
+
+    /// Creates the shard that a node loads in a leader epoch.
+    abstract ObservedGroupShard newShard(int leaderEpoch);
+
+    /// Checks a record that the offsets partition has committed.
+    ///
+    /// @param isLast whether the record ends its batch
+    abstract void onCommitted(GroupStateRecord record, boolean isLast);
+
+    final SimulationEngine engine() {
+        return engine;
+    }
+
+    final SimOffsetsLog log() {
+        return log;
+    }
+
+    final SimGroupMetadata metadata() {
+        return metadata;
+    }
+
+    final List<SimCoordinatorNode> nodes() {
+        return nodes;
+    }
+
+    final long wallMs() {
+        return 1_700_000_000_000L + engine.nowMs();
+    }
+
+    final boolean isFaulty() {
+        return isFaulty;
+    }
+
+    /// Stops fault injection.
+    void heal() {
+        isFaulty = false;
+    }
+}

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import dev.weir.broker.coordinator.core.CoordinatorShard;
+import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
+import dev.weir.broker.group.core.GroupCoordinatorSettings;
+import dev.weir.broker.group.core.GroupCoordinatorShard;
+import dev.weir.broker.group.core.GroupCoordinatorShard.Input;
+import dev.weir.broker.group.core.GroupEffect;
+import dev.weir.broker.group.core.GroupEvent;
+import dev.weir.broker.group.core.GroupSnapshot;
+import dev.weir.broker.group.core.GroupStateRecord;
+import dev.weir.metadata.image.ClusterImage;
+
+import java.util.List;
+import java.util.function.Supplier;
+
+/// The real [GroupCoordinatorShard], with hooks for a scenario's checks. An exception ends the run,
+/// because the runtime would hide it by reloading the shard.
+abstract class ObservedGroupShard
+        implements CoordinatorShard<Input, GroupEffect, GroupStateRecord> {
+
+    private final GroupCoordinatorShard shard;
+
+    ObservedGroupShard(GroupCoordinatorSettings settings) {
+        shard = new GroupCoordinatorShard(settings);
+    }
+
+    final List<GroupSnapshot> groups() {
+        return shard.groups();
+    }
+
+    void afterReplay() {}
+
+    void afterLoad() {}
+
+    void afterEvent(GroupEvent event) {}
+
+    void afterTick() {}
+
+    /// Called when the shard has been drained; `records` may be empty.
+    void afterDrain(List<GroupStateRecord> records) {}
+
+    /// Called when the runtime considers `records` committed; they may be empty.
+    void beforeEffects(List<GroupStateRecord> records) {}
+
+    @Override
+    public final void replay(GroupStateRecord record) {
+        run(() -> shard.replay(record));
+    }
+
+    @Override
+    public final void onLoaded(ClusterImage image, CoordinatorTimestamp time) {
+        run(this::afterReplay);
+        run(() -> shard.onLoaded(image, time));
+        run(this::afterLoad);
+    }
+
+    @Override
+    public final void handle(Input input, CoordinatorTimestamp time) {
+        run(() -> shard.handle(input, time));
+        run(() -> afterEvent(input.event()));
+    }
+
+    @Override
+    public final boolean isDisconnect(Input input) {
+        return shard.isDisconnect(input);
+    }
+
+    @Override
+    public final void onMetadataChanged(ClusterImage image, CoordinatorTimestamp time) {
+        run(() -> shard.onMetadataChanged(image, time));
+    }
+
+    @Override
+    public final void tick(CoordinatorTimestamp time) {
+        run(() -> shard.tick(time));
+        run(this::afterTick);
+    }
+
+    @Override
+    public final long deadlineMs() {
+        return shard.deadlineMs();
+    }
+
+    @Override
+    public final Result<GroupEffect, GroupStateRecord> drain(CoordinatorTimestamp time) {
+        var result = get(() -> shard.drain(time));
+        var records = result.records();
+        run(() -> afterDrain(records));
+        return new Result<>() {
+            @Override
+            public List<GroupStateRecord> records() {
+                return records;
+            }
+
+            @Override
+            public List<GroupEffect> onCommitted(CoordinatorTimestamp committedAt) {
+                run(() -> beforeEffects(records));
+                return get(() -> result.onCommitted(committedAt));
+            }
+        };
+    }
+
+    @Override
+    public final void close() {
+        run(shard::close);
+    }
+
+    private static void run(Runnable call) {
+        try {
+            call.run();
+        } catch (RuntimeException e) {
+            throw new InvariantViolation("BROKEN", e.toString(), e);
+        }
+    }
+
+    private static <T> T get(Supplier<T> call) {
+        try {
+            return call.get();
+        } catch (RuntimeException e) {
+            throw new InvariantViolation("BROKEN", e.toString(), e);
+        }
+    }
+}
