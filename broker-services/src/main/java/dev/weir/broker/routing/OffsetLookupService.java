@@ -83,7 +83,18 @@ public final class OffsetLookupService {
     /// @return omits the partitions whose query failed or took more than two seconds
     public CompletableFuture<Map<TopicIdPartition, LogBounds>> bounds(
             Collection<TopicIdPartition> partitions, RequestContext caller) {
-        var bounded = caller.withTimeout(router.nowMs(), BOUNDS_TIMEOUT_MS);
+        // These are new requests, which must reach their leaders even if the caller's was
+        // forwarded.
+        var bounded =
+                new RequestContext(
+                                caller.principal(),
+                                caller.protocol(),
+                                caller.address(),
+                                caller.deadlineMs(),
+                                caller.isForwarded()
+                                        ? RequestContext.Source.THIS_NODE
+                                        : caller.source())
+                        .withTimeout(router.nowMs(), BOUNDS_TIMEOUT_MS);
         var results = new ConcurrentHashMap<TopicIdPartition, LogBounds>();
         var lookups = new ArrayList<CompletableFuture<?>>();
         for (var id : partitions) {
