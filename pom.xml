@@ -50,7 +50,7 @@
     <nullaway.version>0.14.3</nullaway.version>
     <!-- 1.28 cuts long /// comments; 1.37 wraps them. -->
     <google-java-format.version>1.37.0</google-java-format.version>
-    <!-- The message classes of kafka-protocol, and a test oracle; the newest version whose server parts are in Maven Central. -->
+    <!-- The library of kafka-protocol and weir migrate, and a test oracle; the newest version whose server parts are in Maven Central. -->
     <kafka.version>4.3.1</kafka.version>
     <jmh.version>1.37</jmh.version>
 

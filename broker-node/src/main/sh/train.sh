@@ -14,8 +14,6 @@ trap 'if [ -n "$dev" ]; then kill "$dev" && wait "$dev"; fi 2>/dev/null; rm -rf 
 
 cd "$module/.."
 . .mvn/find-jdk.sh
-# shellcheck disable=SC2016 # Maven expands the version.
-./mvnw -q -N dependency:copy '-Dartifact=org.apache.kafka:kafka-clients:${kafka.version}' -DoutputDirectory="$run"
 
 # Disable the existing cache, because it loads a class together with its dependencies, which would then not be listed.
 node="-Xshare:off -XX:DumpLoadedClassList=$run/%p.node"
@@ -66,7 +64,7 @@ weir bench consume --topic trained --records 20000
 weir bench latency --topic trained --records 500 --record-size 1024 --acks all
 weir topic create kafka --partitions 6
 "$JAVA_HOME/bin/java" -Dslf4j.internal.verbosity=ERROR \
-    -cp "$(ls "$run"/kafka-clients-*.jar "$module"/target/lib/slf4j-api-*.jar | paste -sd:)" \
+    -cp "$(ls "$module"/target/lib/kafka-clients-*.jar "$module"/target/lib/slf4j-api-*.jar | paste -sd:)" \
     "$module/src/build/java/KafkaTrainingClient.java" "$WEIR_BOOTSTRAP" kafka
 
 # Cover an observer that joins, receives replicas and is decommissioned.

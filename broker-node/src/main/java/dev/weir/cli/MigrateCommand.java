@@ -5,7 +5,7 @@ import dev.weir.broker.config.HostPort;
 import dev.weir.cli.copy.TopicFilter;
 import dev.weir.cli.migrate.KafkaMigration;
 import dev.weir.cli.migrate.PartitionVerifier;
-import dev.weir.cli.migrate.SourceSecurityConfig;
+import dev.weir.cli.migrate.SourceClientConfig;
 import dev.weir.cli.migrate.TopicMigrationPlan;
 import dev.weir.client.WeirClient;
 
@@ -61,8 +61,8 @@ final class MigrateCommand extends ClientCommand {
             names = "--from-config",
             paramLabel = "FILE",
             description =
-                    "A client properties file for the source, as for Kafka's --command-config. TLS,"
-                            + " SASL/PLAIN and SASL/SCRAM are supported.")
+                    "A client properties file for the source, as for Kafka's --command-config. TLS"
+                            + " and the SASL mechanisms PLAIN, SCRAM and GSSAPI are supported.")
     private @Nullable Path fromConfig;
 
     @Option(
@@ -110,11 +110,8 @@ final class MigrateCommand extends ClientCommand {
     @Override
     void run(WeirClient client) {
         var brokers = Arrays.stream(from.split(",", -1)).map(MigrateCommand::broker).toList();
-        var security =
-                fromConfig == null
-                        ? SourceSecurityConfig.NONE
-                        : SourceSecurityConfig.read(fromConfig);
-        try (var migration = new KafkaMigration(brokers, security, client)) {
+        try (var migration =
+                new KafkaMigration(SourceClientConfig.read(brokers, fromConfig), client)) {
             var plan = migration.plan(topicFilter());
             hasSourceResponded = true;
             var missing =

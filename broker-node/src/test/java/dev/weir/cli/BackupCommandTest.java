@@ -26,7 +26,7 @@ import dev.weir.cli.copy.CommittedOffset;
 import dev.weir.cli.copy.GroupOffsets;
 import dev.weir.cli.copy.TopicFilter;
 import dev.weir.cli.migrate.KafkaMigration;
-import dev.weir.cli.migrate.SourceSecurityConfig;
+import dev.weir.cli.migrate.SourceClientConfig;
 import dev.weir.client.AlterMode;
 import dev.weir.client.ConfigResource;
 import dev.weir.client.ConfigValue;
@@ -771,7 +771,7 @@ class BackupCommandTest {
         source.admin().deleteRecords(Map.of(first, StartPosition.at(10)));
         try (var migration =
                 new KafkaMigration(
-                        List.of(HostPort.parse(from)), SourceSecurityConfig.NONE, target)) {
+                        SourceClientConfig.read(List.of(HostPort.parse(from)), null), target)) {
             migration.start(migration.plan("live"::equals));
             fill("live", 0, 50, 20);
             await(() -> endOffset(target, "live") == 100);

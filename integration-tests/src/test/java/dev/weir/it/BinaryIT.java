@@ -33,7 +33,7 @@ class BinaryIT {
     private static final int CONCURRENT_STARTS = 3;
     private static final int TRUNCATED_SIZE_BYTES = 30_000_000;
     private static final double MIN_CACHED_CLASS_RATIO = 0.75;
-    private static final int MAX_SIZE_BYTES = 110_000_000;
+    private static final int MAX_SIZE_BYTES = 125_000_000;
 
     @TempDir static Path shared;
     private static WeirBinary weir;
@@ -50,7 +50,7 @@ class BinaryIT {
     }
 
     @Test
-    void binaryIsUnder110MegabytesAndUnpacksIntoOneDirectory() throws IOException {
+    void binaryIsUnder125MegabytesAndUnpacksIntoOneDirectory() throws IOException {
         assertThat(WeirBinary.FILE)
                 .satisfies(file -> assertThat(Files.size(file)).isLessThan(MAX_SIZE_BYTES));
         assertThat(list(cacheIn(home)))

@@ -4,8 +4,8 @@
 /// [KafkaFrameCodec] encodes and decodes frames.
 ///
 /// The message classes are Kafka's own generated classes (`org.apache.kafka.common.message`). They
-/// are not a public Kafka API, so only this module and the Kafka protocol adapter may reference
-/// them. This package opens no sockets and depends on no other Weir module.
+/// are not a public Kafka API, so only this module, the Kafka protocol adapter and `weir migrate`
+/// may reference them. This package opens no sockets and depends on no other Weir module.
 @NullMarked
 package dev.weir.kafka;
 

@@ -7,6 +7,8 @@ import dev.weir.client.ClientException;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 
+import org.apache.kafka.clients.admin.GroupListing;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -16,7 +18,7 @@ import java.util.Map;
 public final class GroupOffsetCopier {
 
     private final WeirClient weir;
-    private final SourceGroupReader source;
+    private final SourceClusterClient source;
 
     /// The result of copying the offsets.
     ///
@@ -25,7 +27,7 @@ public final class GroupOffsetCopier {
     ///   reason
     public record Result(int groups, List<String> warnings) {}
 
-    GroupOffsetCopier(WeirClient weir, SourceGroupReader source) {
+    GroupOffsetCopier(WeirClient weir, SourceClusterClient source) {
         this.weir = weir;
         this.source = source;
     }
@@ -37,8 +39,8 @@ public final class GroupOffsetCopier {
     Result run(Map<TopicPartition, Long> endOffsets) {
         int groups = 0;
         var warnings = new ArrayList<String>();
-        for (var group : source.names()) {
-            var offsets = new HashMap<>(source.committed(group));
+        for (var group : groupNames()) {
+            var offsets = committed(group);
             offsets.keySet().retainAll(endOffsets.keySet());
             if (offsets.isEmpty()) {
                 continue;
@@ -55,6 +57,34 @@ public final class GroupOffsetCopier {
             }
         }
         return new Result(groups, List.copyOf(warnings));
+    }
+
+    /// Returns the sorted names of the consumer groups, including groups that only commit offsets.
+    private List<String> groupNames() {
+        return source.call("to list groups", admin -> admin.listGroups().all()).stream()
+                .filter(group -> group.protocol().isEmpty() || group.protocol().equals("consumer"))
+                .map(GroupListing::groupId)
+                .sorted()
+                .toList();
+    }
+
+    private Map<TopicPartition, CommittedOffset> committed(String group) {
+        var found =
+                source.call(
+                        "for the offsets of " + group,
+                        admin ->
+                                admin.listConsumerGroupOffsets(group)
+                                        .partitionsToOffsetAndMetadata());
+        var offsets = new HashMap<TopicPartition, CommittedOffset>();
+        found.forEach(
+                (partition, committed) -> {
+                    if (committed != null) {
+                        offsets.put(
+                                new TopicPartition(partition.topic(), partition.partition()),
+                                new CommittedOffset(committed.offset(), committed.metadata()));
+                    }
+                });
+        return offsets;
     }
 
     private void copy(

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.migrate;
 
-import dev.weir.broker.config.HostPort;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 
@@ -32,8 +31,7 @@ public final class KafkaMigration implements AutoCloseable {
     private static final long QUIET_NS = TimeUnit.SECONDS.toNanos(2);
 
     private final WeirClient weir;
-    private final List<HostPort> sourceBrokers;
-    private final SourceSecurityConfig security;
+    private final SourceClientConfig config;
     private final SourceClusterClient source;
     private final TopicMigrationPlanner planner;
     private final List<PartitionCopyProgress> partitions = new ArrayList<>();
@@ -45,16 +43,12 @@ public final class KafkaMigration implements AutoCloseable {
 
     /// Creates a migration without starting it.
     ///
-    /// @param sourceBrokers the bootstrap addresses of the source
     /// @param weir closed by the caller
-    public KafkaMigration(
-            List<HostPort> sourceBrokers, SourceSecurityConfig security, WeirClient weir) {
-        this.sourceBrokers = List.copyOf(sourceBrokers);
-        this.security = security;
+    /// @throws MigrationException if the keys or credentials of `config` cannot be loaded
+    public KafkaMigration(SourceClientConfig config, WeirClient weir) {
+        this.config = config;
         this.weir = weir;
-        this.source =
-                new SourceClusterClient(
-                        sourceBrokers, security, SourceClusterClient.DEFAULT_RETRY_TIMEOUT);
+        this.source = new SourceClusterClient(config, SourceClusterClient.DEFAULT_RETRY_TIMEOUT);
         this.planner = new TopicMigrationPlanner(weir, source);
     }
 
@@ -88,9 +82,7 @@ public final class KafkaMigration implements AutoCloseable {
                             .toList();
             var copier =
                     new PartitionCopier(
-                            weir,
-                            new SourceClusterClient(sourceBrokers, security, Duration.ZERO),
-                            share);
+                            weir, new SourceClusterClient(config, Duration.ZERO), share);
             copiers.add(copier);
             threads.add(Thread.ofPlatform().name("copier-" + copiers.size()).start(copier));
         }
@@ -182,7 +174,7 @@ public final class KafkaMigration implements AutoCloseable {
                 partitions.stream()
                         .filter(each -> each.nextOffset != PartitionCopyProgress.UNKNOWN)
                         .collect(Collectors.toMap(each -> each.partition, each -> each.nextOffset));
-        return new GroupOffsetCopier(weir, new SourceGroupReader(source)).run(ends);
+        return new GroupOffsetCopier(weir, source).run(ends);
     }
 
     /// Reads all copied partitions from both clusters and compares their records.

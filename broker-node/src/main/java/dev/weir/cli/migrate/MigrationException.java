@@ -1,7 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.migrate;
 
+import org.apache.kafka.common.errors.CorruptRecordException;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.errors.UnknownTopicIdException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.jspecify.annotations.Nullable;
+
+import java.nio.file.NoSuchFileException;
 
 /// Thrown when a migration step fails, for example because the source cluster is unavailable,
 /// rejects a request or differs from the target. The message is one line.
@@ -43,6 +49,42 @@ public final class MigrationException extends RuntimeException {
 
     static MigrationException topicMissing(String message) {
         return new MigrationException(Kind.TOPIC_MISSING, message, null);
+    }
+
+    /// Converts an error of the source.
+    ///
+    /// @param operation completes "Kafka rejected the request" in the message
+    static MigrationException rejected(String operation, Throwable error) {
+        var kind =
+                switch (error) {
+                    case UnknownTopicOrPartitionException _, UnknownTopicIdException _ ->
+                            Kind.TOPIC_MISSING;
+                    case CorruptRecordException _ -> Kind.FATAL;
+                    case RetriableException _ -> Kind.RETRIABLE;
+                    default -> Kind.FATAL;
+                };
+        return new MigrationException(
+                kind,
+                "Kafka rejected the request %s: %s".formatted(operation, describe(error)),
+                error);
+    }
+
+    /// Joins the distinct messages of `failure` and its causes into one line.
+    static String describe(Throwable failure) {
+        var text = new StringBuilder();
+        for (var each = failure; each != null; each = each.getCause()) {
+            var message =
+                    each instanceof NoSuchFileException
+                            ? "there is no such file"
+                            : each.getMessage();
+            // An exception without a message of its own repeats the class and message of its cause.
+            if (message != null
+                    && text.indexOf(message) < 0
+                    && !message.equals(String.valueOf(each.getCause()))) {
+                text.append(text.isEmpty() ? "" : ": ").append(message);
+            }
+        }
+        return text.toString().strip().replaceAll("\\s+", " ");
     }
 
     /// Returns whether a retry, possibly on another broker, may succeed.

@@ -3,34 +3,40 @@ package dev.weir.cli.migrate;
 
 import dev.weir.broker.config.HostPort;
 import dev.weir.client.TopicPartition;
-import dev.weir.kafka.KafkaApi;
 
-import org.apache.kafka.common.message.FetchRequestData;
-import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
-import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
-import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
-import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.FetchRequest;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.apache.kafka.common.requests.MetadataRequest;
+import org.jspecify.annotations.Nullable;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// A minimal blocking Kafka client that reads metadata, offsets and records from the source cluster
-/// of a migration.
+/// A blocking client of the source cluster of a migration. It finds partition leaders, reads their
+/// offsets and unchanged record batches, and runs all other requests on Kafka's [Admin] client.
 ///
 /// It retries after broker failures and leader changes until its retry timeout expires. Not
 /// thread-safe.
@@ -44,30 +50,25 @@ final class SourceClusterClient implements AutoCloseable {
     private static final long INITIAL_RETRY_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);
 
     private static final long RETRY_BACKOFF_NS = TimeUnit.MILLISECONDS.toNanos(250);
-    private static final long MAX_THROTTLE_MS = 60_000;
     private static final int FETCH_BYTES = 4 << 20;
-    private static final byte READ_COMMITTED = 1;
-    private static final int EARLIEST = -2;
-    private static final int LATEST = -1;
 
     /// The last `Fetch` version that identifies topics by name.
-    private static final int FETCH_VERSION = 12;
+    private static final short FETCH_VERSION = 12;
 
-    private final List<HostPort> bootstrap;
-    private final SourceSecurityConfig security;
+    private final SourceClientConfig config;
     private final long retryTimeoutNs;
-    private final Map<HostPort, SourceBrokerConnection> connections = new HashMap<>();
+    private final SourceConnections connections;
     private final Map<Integer, HostPort> brokers = new HashMap<>();
     private final Map<TopicPartition, Integer> leaders = new HashMap<>();
     private String clusterId = "";
+    private @Nullable Admin admin;
 
     /// A partition's log start offset (inclusive) and last stable offset (exclusive).
     record Bounds(long start, long end) {}
 
-    SourceClusterClient(
-            List<HostPort> bootstrap, SourceSecurityConfig security, Duration retryTimeout) {
-        this.bootstrap = List.copyOf(bootstrap);
-        this.security = security;
+    SourceClusterClient(SourceClientConfig config, Duration retryTimeout) {
+        this.config = config;
+        this.connections = new SourceConnections(config.client());
         this.retryTimeoutNs = retryTimeout.toNanos();
     }
 
@@ -79,7 +80,10 @@ final class SourceClusterClient implements AutoCloseable {
     /// Queries a partition's current start and end offsets.
     Bounds bounds(TopicPartition partition) {
         return withRetries(
-                () -> new Bounds(offset(partition, EARLIEST), offset(partition, LATEST)));
+                () ->
+                        new Bounds(
+                                offset(partition, ListOffsetsRequest.EARLIEST_TIMESTAMP),
+                                offset(partition, ListOffsetsRequest.LATEST_TIMESTAMP)));
     }
 
     private long offset(TopicPartition partition, long position) {
@@ -90,13 +94,9 @@ final class SourceClusterClient implements AutoCloseable {
         var topic =
                 new ListOffsetsTopic().setName(partition.topic()).setPartitions(List.of(requested));
         var request =
-                new ListOffsetsRequestData()
-                        .setReplicaId(-1)
-                        .setIsolationLevel(READ_COMMITTED)
-                        .setTopics(List.of(topic));
-        var response =
-                leader(partition)
-                        .send(KafkaApi.LIST_OFFSETS, 6, request, new ListOffsetsResponseData());
+                ListOffsetsRequest.Builder.forConsumer(false, IsolationLevel.READ_COMMITTED)
+                        .setTargetTimes(List.of(topic));
+        var response = (ListOffsetsResponseData) connections.send(leader(partition), request, 0);
         var found = response.topics().getFirst().partitions().getFirst();
         checkError(found.errorCode(), "for the offsets of " + partition);
         return found.offset();
@@ -110,60 +110,43 @@ final class SourceClusterClient implements AutoCloseable {
     /// @return data whose error code is `NONE` or `OFFSET_OUT_OF_RANGE`
     PartitionData fetch(TopicPartition partition, long offset, int waitMs) {
         var requested =
-                new FetchPartition()
-                        .setPartition(partition.partition())
-                        .setFetchOffset(offset)
-                        .setPartitionMaxBytes(FETCH_BYTES);
-        var topic = new FetchTopic().setTopic(partition.topic()).setPartitions(List.of(requested));
+                Map.of(
+                        new org.apache.kafka.common.TopicPartition(
+                                partition.topic(), partition.partition()),
+                        new FetchRequest.PartitionData(
+                                Uuid.ZERO_UUID, offset, -1, FETCH_BYTES, Optional.empty()));
         var request =
-                new FetchRequestData()
-                        .setMaxWaitMs(waitMs)
-                        .setMinBytes(1)
+                FetchRequest.Builder.forConsumer(FETCH_VERSION, waitMs, 1, requested)
                         .setMaxBytes(FETCH_BYTES)
-                        .setIsolationLevel(READ_COMMITTED)
-                        .setTopics(List.of(topic));
-        return withRetries(
-                () -> {
-                    var response = fetchUntilNotThrottled(partition, request);
-                    var data = response.responses().getFirst().partitions().getFirst();
-                    if (data.errorCode() != Errors.OFFSET_OUT_OF_RANGE.code()) {
-                        checkError(data.errorCode(), "to read " + partition);
-                    }
-                    return data;
-                });
+                        .isolationLevel(IsolationLevel.READ_COMMITTED);
+        return withRetries(() -> fetchUntilNotThrottled(partition, request, waitMs));
     }
 
-    private FetchResponseData fetchUntilNotThrottled(
-            TopicPartition partition, FetchRequestData request) {
+    private PartitionData fetchUntilNotThrottled(
+            TopicPartition partition, FetchRequest.Builder request, int waitMs) {
         while (true) {
-            var response =
-                    leader(partition)
-                            .send(KafkaApi.FETCH, FETCH_VERSION, request, new FetchResponseData());
+            var response = (FetchResponseData) connections.send(leader(partition), request, waitMs);
             checkError(response.errorCode(), "to read " + partition);
+            // A client that exceeds its quota gets a response without topics.
             if (!response.responses().isEmpty()) {
-                return response;
+                var data = response.responses().getFirst().partitions().getFirst();
+                if (data.errorCode() != Errors.OFFSET_OUT_OF_RANGE.code()) {
+                    checkError(data.errorCode(), "to read " + partition);
+                }
+                return data;
             }
-            // A client that exceeds its quota gets a response without topics and with a throttle
-            // time.
-            long waitMs = Math.min(response.throttleTimeMs(), MAX_THROTTLE_MS);
-            LockSupport.parkNanos(
-                    Math.max(RETRY_BACKOFF_NS, TimeUnit.MILLISECONDS.toNanos(waitMs)));
+            LockSupport.parkNanos(RETRY_BACKOFF_NS);
         }
     }
 
     /// Refreshes the brokers and partition leaders.
     MetadataResponseData refresh() {
-        var request = new MetadataRequestData().setTopics(null).setAllowAutoTopicCreation(false);
-        var response =
-                anyConnection().send(KafkaApi.METADATA, 9, request, new MetadataResponseData());
+        var response = metadataFromAnyBroker();
         clusterId = response.clusterId() == null ? "?" : response.clusterId();
         brokers.clear();
-        response.brokers()
-                .forEach(
-                        broker ->
-                                brokers.put(
-                                        broker.nodeId(),
-                                        new HostPort(broker.host(), broker.port())));
+        for (var broker : response.brokers()) {
+            brokers.put(broker.nodeId(), new HostPort(broker.host(), broker.port()));
+        }
         leaders.clear();
         for (var topic : response.topics()) {
             for (var partition : topic.partitions()) {
@@ -175,12 +158,25 @@ final class SourceClusterClient implements AutoCloseable {
         return response;
     }
 
-    /// Returns the brokers found by the last [#refresh].
-    Collection<HostPort> brokers() {
-        return List.copyOf(brokers.values());
+    private MetadataResponseData metadataFromAnyBroker() {
+        MigrationException last = null;
+        var all = new ArrayList<>(brokers.values());
+        all.addAll(config.bootstrap());
+        for (var broker : all) {
+            try {
+                var response =
+                        (MetadataResponseData)
+                                connections.send(broker, MetadataRequest.Builder.allTopics(), 0);
+                checkError(response.errorCode(), "for the topics");
+                return response;
+            } catch (MigrationException e) {
+                last = e;
+            }
+        }
+        throw Objects.requireNonNull(last);
     }
 
-    private SourceBrokerConnection leader(TopicPartition partition) {
+    private HostPort leader(TopicPartition partition) {
         if (!leaders.containsKey(partition)) {
             var _ = refresh();
         }
@@ -192,32 +188,33 @@ final class SourceClusterClient implements AutoCloseable {
         if (leader == null) {
             throw MigrationException.retriable(partition + " has no leader at the source");
         }
-        return connectionTo(leader);
+        return leader;
     }
 
-    /// Returns a connection to the first broker that accepts one.
-    SourceBrokerConnection anyConnection() {
-        MigrationException last = null;
-        var all = new ArrayList<>(brokers.values());
-        all.addAll(bootstrap);
-        for (var broker : all) {
-            try {
-                return connectionTo(broker);
-            } catch (MigrationException e) {
-                last = e;
+    /// Makes a call with Kafka's [Admin] client, which retries until `default.api.timeout.ms`.
+    ///
+    /// @param operation completes "Kafka rejected the request" in an error message
+    <T> T call(String operation, Function<Admin, KafkaFuture<T>> call) {
+        try {
+            if (admin == null) {
+                // Admin does not limit the size of a response, so it gets only the addresses that
+                // the cluster advertises for this security protocol.
+                var _ = withRetries(this::refresh);
+                var addresses = brokers.values().stream().map(HostPort::toString).toList();
+                admin =
+                        Admin.create(
+                                config.client().originals(Map.of("bootstrap.servers", addresses)));
             }
+            return call.apply(admin).toCompletionStage().toCompletableFuture().join();
+        } catch (CompletionException | KafkaException e) {
+            closeAdmin();
+            var cause = Objects.requireNonNullElse(e.getCause(), e);
+            if (cause instanceof TimeoutException || e instanceof KafkaException) {
+                // Admin does not tell which broker is unreachable.
+                brokers.values().forEach(connections::connect);
+            }
+            throw MigrationException.rejected(operation, cause);
         }
-        throw last == null ? MigrationException.fatal("no source broker address was given") : last;
-    }
-
-    /// Returns a connection to `broker`, opening one if necessary.
-    SourceBrokerConnection connectionTo(HostPort broker) {
-        var open = connections.get(broker);
-        if (open == null || open.isBroken()) {
-            open = SourceBrokerConnection.open(broker.host(), broker.port(), security);
-            connections.put(broker, open);
-        }
-        return open;
     }
 
     /// Runs `operation`, retrying retriable failures with refreshed leaders until the retry timeout
@@ -241,42 +238,22 @@ final class SourceClusterClient implements AutoCloseable {
         }
     }
 
-    /// Converts a Kafka error code into an exception.
-    ///
-    /// @param operation completes "Kafka rejected the request" in the message
-    /// @throws MigrationException if `error` is not 0
-    static void checkError(short error, String operation) {
-        if (error == 0) {
-            return;
+    private static void checkError(short error, String operation) {
+        if (error != 0) {
+            throw MigrationException.rejected(operation, Errors.forCode(error).exception());
         }
-        var code = Errors.forCode(error);
-        var message = "Kafka rejected the request %s: %s".formatted(operation, code.message());
-        Function<String, MigrationException> kind =
-                switch (code) {
-                    case UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID ->
-                            MigrationException::topicMissing;
-                    case NOT_LEADER_OR_FOLLOWER,
-                            LEADER_NOT_AVAILABLE,
-                            COORDINATOR_NOT_AVAILABLE,
-                            COORDINATOR_LOAD_IN_PROGRESS,
-                            NOT_COORDINATOR,
-                            FENCED_LEADER_EPOCH,
-                            UNKNOWN_LEADER_EPOCH,
-                            OFFSET_NOT_AVAILABLE,
-                            KAFKA_STORAGE_ERROR,
-                            REPLICA_NOT_AVAILABLE,
-                            REQUEST_TIMED_OUT ->
-                            MigrationException::retriable;
-                    default -> MigrationException::fatal;
-                };
-        throw kind.apply(message);
     }
 
-    /// Closes all connections. The next request opens new ones.
+    private void closeAdmin() {
+        if (admin != null) {
+            admin.close(Duration.ofSeconds(1));
+            admin = null;
+        }
+    }
+
     @Override
     public void close() {
-        connections.values().forEach(SourceBrokerConnection::close);
-        connections.clear();
-        leaders.clear();
+        closeAdmin();
+        connections.close();
     }
 }

@@ -1,17 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.migrate;
 
-import dev.weir.kafka.KafkaApi;
+import org.apache.kafka.clients.admin.ConfigEntry.ConfigSource;
+import org.apache.kafka.common.config.ConfigResource;
 
-import org.apache.kafka.common.message.DescribeConfigsRequestData;
-import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
-import org.apache.kafka.common.message.DescribeConfigsResponseData;
-import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
-import org.jspecify.annotations.Nullable;
-
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -44,10 +37,6 @@ final class SourceTopicReader {
                     "message.timestamp.type",
                     "max.message.bytes");
 
-    private static final byte TOPIC = 2;
-    private static final byte TOPIC_CONFIG_SOURCE = 1;
-    private static final byte DEFAULT_CONFIG_SOURCE = 5;
-
     private final SourceClusterClient cluster;
 
     /// A source topic.
@@ -74,23 +63,16 @@ final class SourceTopicReader {
     /// other topics is not requested.
     List<Topic> all(Predicate<String> filter) {
         return cluster.withRetries(
-                () -> {
-                    var partitions = readPartitions(filter);
-                    var settings = settings(partitions);
-                    return partitions.entrySet().stream()
-                            .map(topic -> topic(topic, settings.get(topic.getKey())))
-                            .toList();
-                });
+                () ->
+                        partitions(filter).entrySet().stream()
+                                .map(each -> describe(each.getKey(), each.getValue()))
+                                .toList());
     }
 
     /// Returns the partition count of each matching topic, using a single metadata request.
     SortedMap<String, Integer> partitions(Predicate<String> filter) {
-        return cluster.withRetries(() -> readPartitions(filter));
-    }
-
-    private SortedMap<String, Integer> readPartitions(Predicate<String> filter) {
         var topics = new TreeMap<String, Integer>();
-        for (var topic : cluster.refresh().topics()) {
+        for (var topic : cluster.withRetries(cluster::refresh).topics()) {
             boolean isInternal = topic.isInternal() || INTERNAL_TOPICS.contains(topic.name());
             if (!isInternal && filter.test(topic.name())) {
                 topics.put(topic.name(), topic.partitions().size());
@@ -99,51 +81,24 @@ final class SourceTopicReader {
         return topics;
     }
 
-    private Map<String, DescribeConfigsResult> settings(Map<String, Integer> topics) {
-        var settings = new HashMap<String, DescribeConfigsResult>();
-        if (topics.isEmpty()) {
-            return settings;
-        }
-        var request = new DescribeConfigsRequestData();
-        for (var name : topics.keySet()) {
-            request.resources()
-                    .add(
-                            new DescribeConfigsResource()
-                                    .setResourceType(TOPIC)
-                                    .setResourceName(name)
-                                    .setConfigurationKeys(null));
-        }
-        var response =
-                cluster.anyConnection()
-                        .send(
-                                KafkaApi.DESCRIBE_CONFIGS,
-                                4,
-                                request,
-                                new DescribeConfigsResponseData());
-        for (var topic : response.results()) {
-            SourceClusterClient.checkError(
-                    topic.errorCode(), "for the settings of " + topic.resourceName());
-            settings.put(topic.resourceName(), topic);
-        }
-        return settings;
-    }
-
-    private static Topic topic(
-            Map.Entry<String, Integer> topic, @Nullable DescribeConfigsResult result) {
+    private Topic describe(String name, int partitions) {
+        var topic = new ConfigResource(ConfigResource.Type.TOPIC, name);
+        var config =
+                cluster.call(
+                        "for the settings of " + name,
+                        admin -> admin.describeConfigs(List.of(topic)).values().get(topic));
         var settings = new TreeMap<String, String>();
         var inherited = new TreeMap<String, String>();
-        if (result != null) {
-            for (var config : result.configs()) {
-                if (config.value() == null || config.configSource() == DEFAULT_CONFIG_SOURCE) {
-                    continue;
-                }
-                if (config.configSource() == TOPIC_CONFIG_SOURCE) {
-                    settings.put(config.name(), config.value());
-                } else if (INHERITED_CONFIGS.contains(config.name())) {
-                    inherited.put(config.name(), config.value());
-                }
+        for (var entry : config.entries()) {
+            if (entry.value() == null || entry.isDefault()) {
+                continue;
+            }
+            if (entry.source() == ConfigSource.DYNAMIC_TOPIC_CONFIG) {
+                settings.put(entry.name(), entry.value());
+            } else if (INHERITED_CONFIGS.contains(entry.name())) {
+                inherited.put(entry.name(), entry.value());
             }
         }
-        return new Topic(topic.getKey(), topic.getValue(), settings, inherited);
+        return new Topic(name, partitions, settings, inherited);
     }
 }

@@ -4,9 +4,9 @@
 ///
 /// [KafkaMigration] is the entry point. It uses [TopicMigrationPlanner] to create the topics,
 /// [PartitionCopier] to copy records at their original offsets, [GroupOffsetCopier] to copy
-/// committed offsets, and [PartitionVerifier] to compare both sides. The source is read over
-/// blocking Kafka-protocol connections ([SourceClusterClient]), and the target is written through
-/// the regular Weir client.
+/// committed offsets, and [PartitionVerifier] to compare both sides. The source is read with
+/// Kafka's client library ([SourceClusterClient]), and the target is written through the regular
+/// Weir client.
 @NullMarked
 package dev.weir.cli.migrate;
 

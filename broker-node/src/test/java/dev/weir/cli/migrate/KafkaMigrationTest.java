@@ -32,11 +32,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+
+import javax.management.ObjectName;
 
 /// Tests [KafkaMigration] between two Weir nodes. The source node stands in for a Kafka cluster and
 /// is read over the Kafka protocol.
@@ -72,10 +75,11 @@ class KafkaMigrationTest {
     }
 
     private static KafkaMigration migration() {
-        return new KafkaMigration(
-                List.of(HostPort.parse(address(sourceNode))),
-                SourceSecurityConfig.NONE,
-                targetClient);
+        return new KafkaMigration(sourceConfig(), targetClient);
+    }
+
+    private static SourceClientConfig sourceConfig() {
+        return SourceClientConfig.read(List.of(HostPort.parse(address(sourceNode))), null);
     }
 
     private static void produce(String topic, String codec, int from, int to) {
@@ -291,12 +295,9 @@ class KafkaMigrationTest {
     }
 
     private static PartitionVerifier.Result compare(TopicPartition partition, long end) {
-        var from = List.of(HostPort.parse(address(sourceNode)));
         try (var source =
                 new SourceClusterClient(
-                        from,
-                        SourceSecurityConfig.NONE,
-                        SourceClusterClient.DEFAULT_RETRY_TIMEOUT)) {
+                        sourceConfig(), SourceClusterClient.DEFAULT_RETRY_TIMEOUT)) {
             return new PartitionVerifier(targetClient, source, partition).verify(end, true);
         }
     }
@@ -369,11 +370,25 @@ class KafkaMigrationTest {
     }
 
     @Test
+    void closeLeavesNoKafkaThreadOrMBean() throws Exception {
+        sourceClient.admin().createTopic(new NewTopic("closed", 1, 1, Map.of()), false);
+        var beans = ManagementFactory.getPlatformMBeanServer();
+
+        try (var migration = migration()) {
+            assertThat(migration.plan("closed"::equals)).hasSize(1);
+        }
+
+        assertThat(beans.queryNames(new ObjectName("kafka.*:*"), null))
+                .noneMatch(name -> name.toString().contains("weir-migrate"));
+        assertThat(Thread.getAllStackTraces().keySet())
+                .noneMatch(thread -> thread.getName().contains("weir-migrate"));
+    }
+
+    @Test
     void rejectsMigrationToSameCluster() {
         sourceClient.admin().createTopic(new NewTopic("self", 1, 1, Map.of()), false);
-        var address = List.of(HostPort.parse(address(sourceNode)));
 
-        try (var migration = new KafkaMigration(address, SourceSecurityConfig.NONE, sourceClient)) {
+        try (var migration = new KafkaMigration(sourceConfig(), sourceClient)) {
             assertThatThrownBy(() -> migration.plan("self"::equals))
                     .hasMessageContaining("the same cluster");
         }

@@ -40,7 +40,8 @@ class PartitionCopierTest {
             var progress = new PartitionCopyProgress(ORDERS);
             var source =
                     new SourceClusterClient(
-                            List.of(broker.address()), SourceSecurityConfig.NONE, Duration.ZERO);
+                            SourceClientConfig.read(List.of(broker.address()), null),
+                            Duration.ZERO);
             var copier = new PartitionCopier(weir, source, List.of(progress));
             var thread = Thread.ofPlatform().start(copier);
 
@@ -64,8 +65,7 @@ class PartitionCopierTest {
         try (var broker = new StubKafkaBroker("orders", throttled, StubKafkaBroker.with(data));
                 var source =
                         new SourceClusterClient(
-                                List.of(broker.address()),
-                                SourceSecurityConfig.NONE,
+                                SourceClientConfig.read(List.of(broker.address()), null),
                                 Duration.ZERO)) {
             assertThat(source.fetch(ORDERS, 0, 0).highWatermark()).isEqualTo(7);
         }
@@ -78,8 +78,7 @@ class PartitionCopierTest {
             try (var broker = new StubKafkaBroker(name, response);
                     var source =
                             new SourceClusterClient(
-                                    List.of(broker.address()),
-                                    SourceSecurityConfig.NONE,
+                                    SourceClientConfig.read(List.of(broker.address()), null),
                                     Duration.ZERO)) {
                 boolean isInternal = name.equals("__consumer_offsets");
 

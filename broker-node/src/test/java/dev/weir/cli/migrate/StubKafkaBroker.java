@@ -2,7 +2,6 @@
 package dev.weir.cli.migrate;
 
 import dev.weir.broker.config.HostPort;
-import dev.weir.kafka.KafkaApi;
 
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -16,10 +15,16 @@ import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBrok
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 import org.apache.kafka.common.message.ResponseHeaderData;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslAuthenticateResponseData;
+import org.apache.kafka.common.message.SaslHandshakeResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.MessageSizeAccumulator;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
+import org.apache.kafka.common.requests.RequestHeader;
 
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -31,6 +36,11 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
+import java.util.function.Supplier;
+
+import javax.net.ServerSocketFactory;
+import javax.security.sasl.SaslException;
+import javax.security.sasl.SaslServer;
 
 /// A stub Kafka broker that leads the only partition of one topic and returns scripted Fetch
 /// responses, including those that Weir never sends.
@@ -40,18 +50,34 @@ final class StubKafkaBroker implements AutoCloseable {
     private final String topic;
     private final Queue<FetchResponseData> responses;
 
+    /// Creates the SASL server for a connection.
+    volatile Supplier<SaslServer> logins = () -> null;
+
+    /// The port that metadata responses advertise.
+    volatile int advertisedPort;
+
     /// Starts the broker on a free loopback port.
     ///
     /// @param responses the Fetch responses to return, in order; the last one is repeated
     StubKafkaBroker(String topic, FetchResponseData... responses) {
+        this(listen(ServerSocketFactory.getDefault()), topic, responses);
+    }
+
+    /// Starts the broker on `server`, which may use TLS.
+    StubKafkaBroker(ServerSocket server, String topic, FetchResponseData... responses) {
+        this.server = server;
         this.topic = topic;
         this.responses = new ArrayDeque<>(List.of(responses));
+        advertisedPort = server.getLocalPort();
+        Thread.ofVirtual().start(this::accept);
+    }
+
+    static ServerSocket listen(ServerSocketFactory factory) {
         try {
-            server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+            return factory.createServerSocket(0, 50, InetAddress.getLoopbackAddress());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        Thread.ofVirtual().start(this::accept);
     }
 
     HostPort address() {
@@ -79,18 +105,25 @@ final class StubKafkaBroker implements AutoCloseable {
     private void serve(Socket socket) {
         try (socket;
                 var in = new DataInputStream(socket.getInputStream())) {
+            socket.setTcpNoDelay(true);
+            var login = logins.get();
             while (true) {
                 var request = ByteBuffer.wrap(in.readNBytes(in.readInt()));
-                short key = request.getShort();
-                short version = request.getShort();
-                int correlationId = request.getInt();
-                var api = KafkaApi.find(key).orElseThrow();
+                var header = RequestHeader.parse(request);
+                short version = header.apiVersion();
+                var response =
+                        header.apiKey() == ApiKeys.SASL_AUTHENTICATE
+                                ? authenticate(
+                                        login,
+                                        new SaslAuthenticateRequestData(
+                                                new ByteBufferAccessor(request), version))
+                                : respond(header.apiKey());
                 socket.getOutputStream()
                         .write(
                                 bytes(
-                                        correlationId,
-                                        api.responseHeaderVersion(version),
-                                        respond(api),
+                                        header.correlationId(),
+                                        header.apiKey().responseHeaderVersion(version),
+                                        response,
                                         version));
             }
         } catch (IOException e) {
@@ -98,9 +131,20 @@ final class StubKafkaBroker implements AutoCloseable {
         }
     }
 
-    private synchronized ApiMessage respond(KafkaApi api) {
+    private static ApiMessage authenticate(SaslServer login, SaslAuthenticateRequestData request) {
+        var response = new SaslAuthenticateResponseData();
+        try {
+            return response.setAuthBytes(login.evaluateResponse(request.authBytes()));
+        } catch (SaslException e) {
+            return response.setErrorCode(Errors.SASL_AUTHENTICATION_FAILED.code())
+                    .setErrorMessage("invalid credentials");
+        }
+    }
+
+    private synchronized ApiMessage respond(ApiKeys api) {
         return switch (api) {
             case API_VERSIONS -> versions();
+            case SASL_HANDSHAKE -> new SaslHandshakeResponseData();
             case METADATA -> metadata();
             case LIST_OFFSETS -> firstOffset();
             case FETCH -> responses.size() > 1 ? responses.remove() : responses.element();
@@ -110,13 +154,13 @@ final class StubKafkaBroker implements AutoCloseable {
 
     private static ApiVersionsResponseData versions() {
         var versions = new ApiVersionsResponseData();
-        for (var api : KafkaApi.values()) {
+        for (var api : ApiKeys.clientApis()) {
             versions.apiKeys()
                     .add(
                             new ApiVersionsResponseData.ApiVersion()
-                                    .setApiKey(api.key())
-                                    .setMinVersion(api.minVersion())
-                                    .setMaxVersion(api.maxVersion()));
+                                    .setApiKey(api.id)
+                                    .setMinVersion(api.oldestVersion())
+                                    .setMaxVersion(api.latestVersion()));
         }
         return versions;
     }
@@ -135,7 +179,7 @@ final class StubKafkaBroker implements AutoCloseable {
                         new MetadataResponseBroker()
                                 .setNodeId(1)
                                 .setHost("127.0.0.1")
-                                .setPort(server.getLocalPort()));
+                                .setPort(advertisedPort));
         response.topics()
                 .add(
                         new MetadataResponseTopic()
