@@ -36,7 +36,7 @@ public record SourceClientConfig(List<HostPort> bootstrap, AdminClientConfig cli
                 // Kafka needs Jackson and jose4j for it, and fails obscurely without them.
                 throw new IllegalArgumentException(
                         "sasl.mechanism OAUTHBEARER is not supported: use PLAIN, SCRAM, GSSAPI or a"
-                            + " client certificate");
+                                + " client certificate");
             }
             settings.putIfAbsent("client.id", "weir-migrate");
             settings.putIfAbsent("socket.connection.setup.timeout.ms", "5000");

@@ -25,7 +25,8 @@ final class SourceTopicReader {
 
     /// The settings that determine which records are retained. If a topic inherits them from the
     /// source brokers, they must be set explicitly on the target topic. Otherwise Weir could delete
-    /// within a minute records that the source retains forever.
+    /// within a minute records that the source retains forever. Values that Kafka reports as
+    /// defaults count too, because it reports the result of `log.retention.hours` as one.
     private static final Set<String> INHERITED_CONFIGS =
             Set.of(
                     "cleanup.policy",
@@ -90,7 +91,7 @@ final class SourceTopicReader {
         var settings = new TreeMap<String, String>();
         var inherited = new TreeMap<String, String>();
         for (var entry : config.entries()) {
-            if (entry.value() == null || entry.isDefault()) {
+            if (entry.value() == null) {
                 continue;
             }
             if (entry.source() == ConfigSource.DYNAMIC_TOPIC_CONFIG) {

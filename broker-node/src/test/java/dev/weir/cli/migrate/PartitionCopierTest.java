@@ -72,6 +72,19 @@ class PartitionCopierTest {
     }
 
     @Test
+    void inheritsRetentionThatKafkaReportsAsDefault() {
+        try (var broker = new StubKafkaBroker("orders");
+                var source =
+                        new SourceClusterClient(
+                                SourceClientConfig.read(List.of(broker.address()), null),
+                                Duration.ZERO)) {
+            var topic = new SourceTopicReader(source).all(_ -> true).getFirst();
+
+            assertThat(topic.inherited()).containsEntry("retention.ms", "-1");
+        }
+    }
+
+    @Test
     void skipsOnlyKafkaInternalTopicsAmongUnderscoreNames() {
         var response = new FetchResponseData();
         for (var name : List.of("__debezium-heartbeat.shop", "__consumer_offsets")) {

@@ -3,7 +3,11 @@ package dev.weir.cli.migrate;
 
 import dev.weir.broker.config.HostPort;
 
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
@@ -24,6 +28,7 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.MessageSizeAccumulator;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
+import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.apache.kafka.common.requests.RequestHeader;
 
 import java.io.DataInputStream;
@@ -145,6 +150,7 @@ final class StubKafkaBroker implements AutoCloseable {
         return switch (api) {
             case API_VERSIONS -> versions();
             case SASL_HANDSHAKE -> new SaslHandshakeResponseData();
+            case DESCRIBE_CONFIGS -> configs();
             case METADATA -> metadata();
             case LIST_OFFSETS -> firstOffset();
             case FETCH -> responses.size() > 1 ? responses.remove() : responses.element();
@@ -170,6 +176,21 @@ final class StubKafkaBroker implements AutoCloseable {
         return new ListOffsetsResponseData()
                 .setTopics(
                         List.of(new ListOffsetsTopicResponse().setPartitions(List.of(partition))));
+    }
+
+    /// Returns the retention as Kafka reports it with `log.retention.hours=-1`.
+    private DescribeConfigsResponseData configs() {
+        var retention =
+                new DescribeConfigsResourceResult()
+                        .setName("retention.ms")
+                        .setValue("-1")
+                        .setConfigSource(ConfigSource.DEFAULT_CONFIG.id());
+        var result =
+                new DescribeConfigsResult()
+                        .setResourceType(ConfigResource.Type.TOPIC.id())
+                        .setResourceName(topic)
+                        .setConfigs(List.of(retention));
+        return new DescribeConfigsResponseData().setResults(List.of(result));
     }
 
     private MetadataResponseData metadata() {
