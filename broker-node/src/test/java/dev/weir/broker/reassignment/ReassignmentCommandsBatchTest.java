@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.admin.CommandSubmitter;
 import dev.weir.broker.admin.StubMetadataSource;
 import dev.weir.broker.metadata.AppliedOffsetTracker;
+import dev.weir.broker.security.core.Visibility;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandRejection;
@@ -60,7 +61,8 @@ class ReassignmentCommandsBatchTest {
         return new ReassignmentCommands(
                         new CommandSubmitter(controller, new AppliedOffsetTracker()),
                         Runnable::run,
-                        Optional.empty())
+                        Optional.empty(),
+                        Visibility.ALL)
                 .store(targets, false)
                 .toCompletableFuture();
     }

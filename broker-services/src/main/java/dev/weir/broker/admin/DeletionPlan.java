@@ -14,8 +14,14 @@ public record DeletionPlan(List<Entry> partitions) {
 
     /// The estimate for one partition.
     ///
+    /// @param topic empty if the topic is hidden from the caller
     /// @param estimate empty if the partition has no leader or the leader did not respond
     public record Entry(String topic, int partition, Optional<RetentionImpactEstimate> estimate) {}
+
+    /// Returns the entries that the caller may see.
+    public List<Entry> visiblePartitions() {
+        return partitions.stream().filter(entry -> !entry.topic().isEmpty()).toList();
+    }
 
     /// Returns the sum of all estimates.
     public RetentionImpactEstimate total() {

@@ -156,27 +156,30 @@ public final class RetentionChangeGuard {
         // Validation also waits until this node's image has caught up with the controller's.
         return change.apply(true)
                 .thenCompose(
-                        validated -> {
-                            long timeoutMs =
-                                    caller.timeoutMs(StreamTimer.nowMs(), 2 * PLAN_TIMEOUT_MS) / 2;
-                            return planner.plan(request.scope(), request.values(), timeoutMs)
-                                    .thenCompose(
-                                            plan -> {
-                                                if (request.validateOnly()) {
-                                                    return CompletableFuture.completedStage(
-                                                            new PlannedChange<>(validated, plan));
-                                                }
-                                                if (!plan.partitions().isEmpty()
-                                                        && !request.allowsDeletion()) {
-                                                    throw new ApiException(notConfirmed(plan));
-                                                }
-                                                return change.apply(false)
-                                                        .thenApply(
-                                                                result ->
-                                                                        new PlannedChange<>(
-                                                                                result, plan));
-                                            });
-                        });
+                        validated ->
+                                plan(request, caller)
+                                        .thenCompose(
+                                                plan -> confirm(request, plan, validated, change)));
+    }
+
+    private CompletionStage<DeletionPlan> plan(Request request, RequestContext caller) {
+        long timeoutMs = caller.timeoutMs(StreamTimer.nowMs(), 2 * PLAN_TIMEOUT_MS) / 2;
+        return planner.plan(
+                request.scope(), request.values(), timeoutMs, access.visibility(caller));
+    }
+
+    private static <T> CompletionStage<PlannedChange<T>> confirm(
+            Request request,
+            DeletionPlan plan,
+            T validated,
+            Function<Boolean, CompletionStage<T>> change) {
+        if (request.validateOnly()) {
+            return CompletableFuture.completedStage(new PlannedChange<>(validated, plan));
+        }
+        if (!plan.partitions().isEmpty() && !request.allowsDeletion()) {
+            throw new ApiException(notConfirmed(plan));
+        }
+        return change.apply(false).thenApply(result -> new PlannedChange<>(result, plan));
     }
 
     private static ApiError notConfirmed(DeletionPlan plan) {

@@ -3,6 +3,7 @@ package dev.weir.broker.admin;
 
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metadata.TopicSettings;
+import dev.weir.broker.security.core.Visibility;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.mailbox.StreamTimer;
@@ -11,10 +12,8 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ConfigsImage;
 
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
@@ -36,11 +35,14 @@ record RetentionImpactEstimator(
     /// @param changes valid values; an empty one removes the key
     /// @param timeoutMs how long leaders are retried; their partitions have no estimate after that
     CompletableFuture<DeletionPlan> plan(
-            ConfigScope scope, Map<String, Optional<String>> changes, long timeoutMs) {
+            ConfigScope scope,
+            Map<String, Optional<String>> changes,
+            long timeoutMs,
+            Visibility visibility) {
         var before = metadata.image();
         var after = withConfigChanges(before, scope, changes);
         var queries = new ArrayList<RetentionImpactQuery>();
-        var names = new HashMap<UUID, String>();
+
         for (var topicId : before.topics().idByName().values()) {
             if (scope instanceof ConfigScope.Topic(var changed) && !changed.equals(topicId)) {
                 continue;
@@ -48,7 +50,7 @@ record RetentionImpactEstimator(
             var topic = before.topics().topic(topicId).orElseThrow();
             var oldConfig = logConfig(before, topicId);
             var newConfig = logConfig(after, topicId);
-            names.put(topicId, topic.name());
+
             for (int partition = 0; partition < topic.partitions().size(); partition++) {
                 RetentionImpactQuery.of(
                                 new TopicIdPartition(topicId, partition), oldConfig, newConfig)
@@ -58,29 +60,27 @@ record RetentionImpactEstimator(
         var estimates = new ConcurrentHashMap<TopicIdPartition, RetentionImpactEstimate>();
         return collect(queries, estimates, StreamTimer.nowMs() + timeoutMs)
                 .completeOnTimeout(true, timeoutMs, TimeUnit.MILLISECONDS)
-                .thenApply(
-                        _ ->
-                                new DeletionPlan(
-                                        queries.stream()
-                                                .map(RetentionImpactQuery::partition)
-                                                .map(
-                                                        id ->
-                                                                new DeletionPlan.Entry(
-                                                                        Objects.requireNonNull(
-                                                                                names.get(
-                                                                                        id
-                                                                                                .topicId())),
-                                                                        id.partition(),
-                                                                        Optional.ofNullable(
-                                                                                estimates.get(id))))
-                                                .filter(
-                                                        entry ->
-                                                                !entry.estimate()
-                                                                        .equals(
-                                                                                Optional.of(
-                                                                                        RetentionImpactEstimate
-                                                                                                .NONE)))
-                                                .toList()));
+                .thenApply(_ -> toPlan(queries, estimates, before, visibility));
+    }
+
+    private static DeletionPlan toPlan(
+            List<RetentionImpactQuery> queries,
+            Map<TopicIdPartition, RetentionImpactEstimate> estimates,
+            ClusterImage image,
+            Visibility visibility) {
+        var entries = new ArrayList<DeletionPlan.Entry>();
+        for (var query : queries) {
+            var id = query.partition();
+            var estimate = estimates.get(id);
+            if (!RetentionImpactEstimate.NONE.equals(estimate)) {
+                var name = image.topics().topic(id.topicId()).orElseThrow().name();
+                var shown = visibility.topics().test(name) ? name : "";
+                entries.add(
+                        new DeletionPlan.Entry(
+                                shown, id.partition(), Optional.ofNullable(estimate)));
+            }
+        }
+        return new DeletionPlan(entries);
     }
 
     /// Queries the current leaders until every partition that has a leader is estimated or the

@@ -12,8 +12,10 @@ import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.core.Visibility;
 import dev.weir.broker.status.ClusterStatusCollector;
 import dev.weir.broker.status.OutageStartTracker;
+import dev.weir.broker.status.ResultCache;
 import dev.weir.broker.status.core.ClusterStatus;
 import dev.weir.broker.status.core.NodeReport;
 import dev.weir.broker.status.core.NodeReport.ProcessInfo;
@@ -21,8 +23,6 @@ import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerMembership;
-
-import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -34,7 +34,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
 /// Reports the health of the cluster on demand, by collecting metadata and node status reports and
@@ -69,8 +68,8 @@ public final class HealthService {
     /// @param atMs the wall-clock time at which their status was collected
     public record NodeList(List<Node> nodes, long atMs) {}
 
-    /// A result, with the versions of the inputs that it was computed from.
-    private record Cached<T>(long collectedAtMs, long metadataOffset, T result) {}
+    /// The versions of the inputs that a result is computed from.
+    private record Inputs(long collectedAtMs, long metadataOffset) {}
 
     private final MetadataSource metadata;
     private final AccessControl access;
@@ -78,8 +77,8 @@ public final class HealthService {
     private final OutageStartTracker incidents;
     private final ClusterStatusCollector collector;
     private final boolean hasKafkaGateway;
-    private final AtomicReference<@Nullable Cached<ClusterHealth>> health = new AtomicReference<>();
-    private final AtomicReference<@Nullable Cached<NodeList>> nodes = new AtomicReference<>();
+    private final ResultCache<Inputs, ClusterHealth> health = new ResultCache<>();
+    private final ResultCache<Inputs, NodeList> nodes = new ResultCache<>();
 
     /// @param incidents must be subscribed to the metadata
     /// @param hasKafkaGateway whether `kafka.advertised.address` is set
@@ -98,19 +97,18 @@ public final class HealthService {
         this.hasKafkaGateway = hasKafkaGateway;
     }
 
-    /// Evaluates the cluster's health for a client.
+    /// Evaluates the cluster's health for a client. The status covers the whole cluster, but the
+    /// findings name only the topics and groups that the caller may describe.
     ///
     /// @throws dev.weir.broker.error.ApiException if the caller may not describe the cluster
     public CompletionStage<ClusterHealth> health(RequestContext caller) {
         access.requireCluster(caller, Operation.DESCRIBE);
-        return evaluate();
+        return evaluate(health, access.visibility(caller), HealthEvaluator::evaluate);
     }
 
     /// Evaluates the cluster's health for this node's own metrics.
     public CompletableFuture<ClusterHealth> evaluate() {
-        return collectStatus()
-                .thenApply(
-                        clusterStatus -> cached(health, clusterStatus, HealthEvaluator::evaluate));
+        return evaluate(health, Visibility.ALL, HealthEvaluator::evaluate);
     }
 
     /// Describes each node, and whether it may be stopped.
@@ -118,8 +116,7 @@ public final class HealthService {
     /// @throws dev.weir.broker.error.ApiException if the caller may not describe the cluster
     public CompletionStage<NodeList> nodes(RequestContext caller) {
         access.requireCluster(caller, Operation.DESCRIBE);
-        return collectStatus()
-                .thenApply(clusterStatus -> cached(nodes, clusterStatus, this::describe));
+        return evaluate(nodes, access.visibility(caller), this::describe);
     }
 
     private CompletableFuture<ClusterStatus> collectStatus() {
@@ -151,26 +148,24 @@ public final class HealthService {
         }
     }
 
-    private <T> T cached(
-            AtomicReference<@Nullable Cached<T>> cache,
-            ClusterStatus clusterStatus,
+    private <T> CompletableFuture<T> evaluate(
+            ResultCache<Inputs, T> cache,
+            Visibility visibility,
             Function<ClusterFacts, T> evaluation) {
-        var image = incidents.image();
-        var entry = cache.get();
-        if (entry == null
-                || entry.collectedAtMs != clusterStatus.atMs()
-                || entry.metadataOffset != image.offset()) {
-            entry =
-                    new Cached<>(
-                            clusterStatus.atMs(),
-                            image.offset(),
-                            evaluation.apply(facts(clusterStatus, image)));
-            cache.set(entry);
-        }
-        return entry.result;
+        return collectStatus()
+                .thenApply(
+                        status -> {
+                            var image = incidents.image();
+                            var key = new Inputs(status.atMs(), image.offset());
+                            Function<Visibility, T> query =
+                                    visible -> evaluation.apply(facts(status, image, visible));
+                            return cache.get(key, visibility)
+                                    .orElseGet(() -> cache.compute(key, visibility, query));
+                        });
     }
 
-    private ClusterFacts facts(ClusterStatus clusterStatus, ClusterImage image) {
+    private ClusterFacts facts(
+            ClusterStatus clusterStatus, ClusterImage image, Visibility visibility) {
         var fencedSinceMs = new HashMap<Integer, Long>();
         for (var broker : image.brokers().all()) {
             incidents
@@ -187,7 +182,8 @@ public final class HealthService {
                 fencedSinceMs,
                 clusterStatus,
                 collector.trends(),
-                hasKafkaGateway);
+                hasKafkaGateway,
+                visibility);
     }
 
     private NodeList describe(ClusterFacts facts) {

@@ -3,6 +3,7 @@ package dev.weir.broker.reassignment;
 
 import dev.weir.broker.reassignment.core.ClusterUsage;
 import dev.weir.broker.reassignment.core.NodeUsage;
+import dev.weir.broker.security.core.Visibility;
 import dev.weir.broker.status.OutageStartTracker;
 import dev.weir.metadata.image.ClusterImage;
 
@@ -25,7 +26,8 @@ import java.util.function.IntFunction;
 public record ClusterUsageCollector(
         IntFunction<NodeUsageSource> sources, OutageStartTracker outages, Executor executor) {
     /// Collects the sizes of the given topics, and of all topics that are being reassigned.
-    CompletableFuture<ClusterUsage> collect(ClusterImage image, Collection<UUID> topicIds) {
+    CompletableFuture<ClusterUsage> collect(
+            ClusterImage image, Collection<UUID> topicIds, Visibility visibility) {
         var topics = new HashSet<>(topicIds);
         image.topics().reassigning().forEach(id -> topics.add(id.topicId()));
         var reports = new ConcurrentHashMap<Integer, NodeUsage>();
@@ -41,12 +43,13 @@ public record ClusterUsageCollector(
         }
         return CompletableFuture.allOf(pending.toArray(CompletableFuture<?>[]::new))
                 .handleAsync(
-                        (_, _) -> new ClusterUsage(image, reports, downForMs(image)), executor);
+                        (_, _) -> new ClusterUsage(image, reports, downForMs(image), visibility),
+                        executor);
     }
 
     /// Collects the sizes of all topics.
-    CompletableFuture<ClusterUsage> collectAll(ClusterImage image) {
-        return collect(image, image.topics().byId().keySet());
+    CompletableFuture<ClusterUsage> collectAll(ClusterImage image, Visibility visibility) {
+        return collect(image, image.topics().byId().keySet(), visibility);
     }
 
     private Map<Integer, Long> downForMs(ClusterImage image) {

@@ -62,11 +62,15 @@ final class DecommissionOperation {
     CompletionStage<DecommissionStatus> advance(ClusterImage image) {
         if (!image.brokers().membership(nodeId).isLeaving()) {
             return commands.changeMembership(nodeId, MembershipChange.START_DECOMMISSION, true)
-                    .thenCompose(_ -> collector.collectAll(withNodeLeaving(metadata.image())))
+                    .thenCompose(
+                            _ ->
+                                    collector.collectAll(
+                                            withNodeLeaving(metadata.image()),
+                                            commands.visibility()))
                     .thenCompose(this::start);
         }
         return hasReplicas(image)
-                ? collector.collectAll(image).thenCompose(this::resume)
+                ? collector.collectAll(image, commands.visibility()).thenCompose(this::resume)
                 : leaveQuorum(PlacementPlan.EMPTY);
     }
 
@@ -120,7 +124,9 @@ final class DecommissionOperation {
 
     private CompletionStage<DecommissionStatus> afterReassign(
             ClusterUsage before, PlacementPlan plan) {
-        var usage = new ClusterUsage(metadata.image(), before.nodes(), before.downForMs());
+        var usage =
+                new ClusterUsage(
+                        metadata.image(), before.nodes(), before.downForMs(), before.visibility());
         if (!usage.image().brokers().membership(nodeId).isLeaving()) {
             // A concurrent cancel may have finished before the targets were stored.
             var stored =

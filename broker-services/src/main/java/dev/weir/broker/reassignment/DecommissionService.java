@@ -154,6 +154,7 @@ public final class DecommissionService {
         if (nodeId < 1) {
             throw new ApiException(ApiError.badField("node_id", "must be at least 1"));
         }
-        return new ReassignmentCommands(submitter, collector.executor(), Optional.of(caller));
+        return new ReassignmentCommands(
+                submitter, collector.executor(), Optional.of(caller), access.visibility(caller));
     }
 }

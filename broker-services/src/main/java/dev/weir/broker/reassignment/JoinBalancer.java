@@ -9,6 +9,7 @@ import dev.weir.broker.reassignment.core.JoinBalancePolicy;
 import dev.weir.broker.reassignment.core.JoinBalancePolicy.Decision;
 import dev.weir.broker.reassignment.core.PlacementPlan;
 import dev.weir.broker.reassignment.core.ReassignmentPlanner;
+import dev.weir.broker.security.core.Visibility;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.controller.core.ControllerCommand.MembershipChange;
 import dev.weir.metadata.image.ClusterImage;
@@ -50,7 +51,9 @@ public final class JoinBalancer implements ImageListener {
     public JoinBalancer(
             CommandSubmitter submitter, ClusterUsageCollector collector, StreamTimer timers) {
         this.metadata = submitter.metadata();
-        this.commands = new ReassignmentCommands(submitter, collector.executor(), Optional.empty());
+        this.commands =
+                new ReassignmentCommands(
+                        submitter, collector.executor(), Optional.empty(), Visibility.ALL);
         this.collector = collector;
         this.timers = timers;
     }
@@ -107,7 +110,7 @@ public final class JoinBalancer implements ImageListener {
             case Decision.Skip(var nodes) -> finishJoin(nodes, image.offset());
             case Decision.Balance(var nodes) ->
                     commands.latestImage()
-                            .thenCompose(collector::collectAll)
+                            .thenCompose(latest -> collector.collectAll(latest, Visibility.ALL))
                             .thenCompose(usage -> balance(usage, nodes));
         };
     }

@@ -3,10 +3,13 @@ package dev.weir.broker.reassignment;
 
 import dev.weir.broker.admin.CommandSubmitter;
 import dev.weir.broker.admin.CommittedCommandResult;
+import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ControllerErrors;
+import dev.weir.broker.error.Failures;
 import dev.weir.broker.reassignment.core.PlacementPlan;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.core.Visibility;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
@@ -24,16 +27,26 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.regex.Pattern;
 import java.util.stream.Gatherers;
 
 /// Sends the controller commands of one request. Stages complete on `executor`, with the metadata
 /// offset that this node has then applied, or fail with an [ApiException].
 ///
 /// @param caller the author of the changes; empty if the cluster makes them by itself
+/// @param visibility the topics that the request's response may name
 record ReassignmentCommands(
-        CommandSubmitter submitter, Executor executor, Optional<RequestContext> caller) {
+        CommandSubmitter submitter,
+        Executor executor,
+        Optional<RequestContext> caller,
+        Visibility visibility) {
+    /// Matches the places where the controller's rejections name a topic or a partition.
+    private static final Pattern NAME =
+            Pattern.compile("topic '([^']+)'|(?<=reassign |reassignment of )(\\S+)-\\d+(?=:)");
+
     /// Returns metadata that includes every change that was committed before this call. A plan from
     /// older metadata could undo a reassignment that another node has just started.
     CompletionStage<ClusterImage> latestImage() {
@@ -129,6 +142,32 @@ record ReassignmentCommands(
     private CompletionStage<Long> send(ControllerCommand command) {
         return caller.map(author -> submitter.submit(command, CommandResult.class, author))
                 .orElseGet(() -> submitter.submitWithoutAuthor(command, CommandResult.class))
+                .exceptionally(
+                        failure -> {
+                            if (Failures.unwrap(failure) instanceof ApiException rejection) {
+                                var error = rejection.error();
+                                var message = withoutHiddenTopics(error.message());
+                                throw message.equals(error.message())
+                                        ? rejection
+                                        : new ApiException(ApiError.of(error.reason(), message));
+                            }
+                            throw new CompletionException(Failures.unwrap(failure));
+                        })
                 .thenApplyAsync(CommittedCommandResult::metadataOffset, executor);
+    }
+
+    /// Removes the names of hidden topics from a rejection. The controller does not know which
+    /// topics the caller may describe.
+    String withoutHiddenTopics(String message) {
+        return NAME.matcher(message)
+                .replaceAll(
+                        match -> {
+                            boolean isTopic = match.group(1) != null;
+                            var placeholder =
+                                    isTopic ? "a hidden topic" : Visibility.HIDDEN_PARTITION;
+                            return visibility.topics().test(match.group(isTopic ? 1 : 2))
+                                    ? "$0"
+                                    : placeholder;
+                        });
     }
 }

@@ -14,6 +14,7 @@ import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedPartition;
 import dev.weir.broker.security.RequestedTopic;
+import dev.weir.broker.security.core.Visibility;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.CatchUpThrottleConfig;
 import dev.weir.metadata.controller.core.ReassignmentValidator;
@@ -38,7 +39,8 @@ import java.util.stream.Collectors;
 /// Plans, starts, cancels and lists partition reassignments. Stateless and thread-safe.
 ///
 /// Changes require `ALTER` on the cluster, and queries `DESCRIBE`. A change that names a topic also
-/// requires `ALTER` on that topic.
+/// requires `ALTER` on that topic. Other changes apply to all topics, but their plans, warnings and
+/// errors name only those that the caller may describe.
 ///
 /// A change completes when the target replicas are committed, not when the data has been copied.
 /// With `validateOnly`, it returns the same plan and changes nothing. A rejected request throws, or
@@ -96,19 +98,23 @@ public final class ReassignmentService {
             throw new ApiException(ApiError.badField("partitions", "must not be empty"));
         }
         return commands.latestImage()
-                .thenCompose(image -> planReassignment(image, targets, caller))
+                .thenCompose(
+                        image ->
+                                plan(
+                                        image,
+                                        validateAll(
+                                                targets,
+                                                new TargetValidator(image, access, caller)),
+                                        commands))
                 .thenCompose(plan -> executeIfAllFit(plan, validateOnly, commands));
     }
 
-    private CompletionStage<PlacementPlan> planReassignment(
-            ClusterImage image, List<Target> targets, RequestContext caller) {
-        return plan(image, validateAll(targets, new TargetValidator(image, access, caller)));
-    }
-
     private CompletionStage<PlacementPlan> plan(
-            ClusterImage image, SortedMap<TopicIdPartition, List<Integer>> targets) {
+            ClusterImage image,
+            SortedMap<TopicIdPartition, List<Integer>> targets,
+            ReassignmentCommands commands) {
         return collector
-                .collect(image, topicIds(targets))
+                .collect(image, topicIds(targets), commands.visibility())
                 .thenApply(usage -> ReassignmentPlanner.reassign(usage, targets));
     }
 
@@ -177,7 +183,7 @@ public final class ReassignmentService {
                 errors.put(entry.getKey(), e.error());
             }
         }
-        return findWithoutSpace(validator.image(), valid)
+        return findWithoutSpace(validator.image(), valid, commands)
                 .thenCompose(
                         shortages -> {
                             for (var shortage : shortages.entrySet()) {
@@ -203,12 +209,14 @@ public final class ReassignmentService {
     }
 
     private CompletionStage<SortedMap<TopicIdPartition, String>> findWithoutSpace(
-            ClusterImage image, SortedMap<TopicIdPartition, List<Integer>> targets) {
+            ClusterImage image,
+            SortedMap<TopicIdPartition, List<Integer>> targets,
+            ReassignmentCommands commands) {
         var started = new TreeMap<>(targets);
         started.values().removeIf(List::isEmpty);
         return started.isEmpty()
                 ? CompletableFuture.completedStage(new TreeMap<>())
-                : plan(image, started).thenApply(PlacementPlan::withoutSpace);
+                : plan(image, started, commands).thenApply(PlacementPlan::withoutSpace);
     }
 
     /// Adds or removes replicas of all partitions of a topic.
@@ -228,7 +236,7 @@ public final class ReassignmentService {
         var topicId = access.resolveTopic(image, key, caller, Operation.ALTER).topicId();
         requireReplicationFactor(image, factor);
         return collector
-                .collectAll(image)
+                .collectAll(image, access.visibility(caller))
                 .thenApply(
                         usage ->
                                 ReassignmentPlanner.changeReplicationFactor(
@@ -254,7 +262,7 @@ public final class ReassignmentService {
     public CompletionStage<Planned> balance(boolean validateOnly, RequestContext caller) {
         var commands = authorize(caller);
         return commands.latestImage()
-                .thenCompose(collector::collectAll)
+                .thenCompose(image -> collector.collectAll(image, commands.visibility()))
                 .thenApply(ReassignmentPlanner::balance)
                 .thenCompose(plan -> execute(plan, validateOnly, commands));
     }
@@ -308,7 +316,8 @@ public final class ReassignmentService {
         for (var id : partitions) {
             ReassignmentValidator.validate(image, id, List.of())
                     .ifPresentOrElse(
-                            rejection -> problems.add(rejection.message()),
+                            rejection ->
+                                    problems.add(commands.withoutHiddenTopics(rejection.message())),
                             () -> cancels.put(id, List.of()));
         }
         var warnings =
@@ -369,19 +378,15 @@ public final class ReassignmentService {
                     access.resolveTopic(image, topic.get(), caller, Operation.DESCRIBE).topicId();
             return all.filter(id -> id.topicId().equals(topicId)).collect(Collectors.toSet());
         }
-        return all.filter(id -> access.mayDescribeTopic(caller, topicName(image, id)))
-                .collect(Collectors.toSet());
+        var visibility = access.visibility(caller);
+        return all.filter(id -> !visibility.hides(image, id.topicId())).collect(Collectors.toSet());
     }
 
     private CompletableFuture<ReassignmentReport> report(
             ClusterImage image, Set<TopicIdPartition> selected) {
         return collector
-                .collect(image, List.of())
+                .collect(image, List.of(), Visibility.ALL)
                 .thenApply(usage -> ReassignmentReport.of(usage, selected::contains));
-    }
-
-    private static String topicName(ClusterImage image, TopicIdPartition id) {
-        return image.topics().topic(id.topicId()).orElseThrow().name();
     }
 
     private static List<ChangingNode> changingNodes(ClusterImage image) {
@@ -418,7 +423,8 @@ public final class ReassignmentService {
 
     private ReassignmentCommands authorize(RequestContext caller) {
         access.requireCluster(caller, Operation.ALTER);
-        return new ReassignmentCommands(submitter, collector.executor(), Optional.of(caller));
+        return new ReassignmentCommands(
+                submitter, collector.executor(), Optional.of(caller), access.visibility(caller));
     }
 
     private static List<UUID> topicIds(Map<TopicIdPartition, ?> partitions) {

@@ -9,11 +9,13 @@ import dev.weir.broker.error.TopicErrors;
 import dev.weir.broker.security.Authorizer.Action;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Authorizer.Resource;
+import dev.weir.broker.security.core.Visibility;
 import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 
 /// Checks requests against the [Authorizer] and turns denials into `ACL_DENIED` errors.
@@ -70,6 +72,24 @@ public final class AccessControl {
         return allows(caller, Operation.DESCRIBE, new Resource.Group(group));
     }
 
+    /// Returns the topics and groups that the caller may describe.
+    public Visibility visibility(RequestContext caller) {
+        return new Visibility(
+                topic -> mayDescribeTopic(caller, topic), group -> mayDescribeGroup(caller, group));
+    }
+
+    /// Checks that the caller may describe the cluster, all of its topics, and `groups`. Guards the
+    /// RPCs through which nodes exchange unfiltered state.
+    ///
+    /// @throws ApiException `ACL_DENIED` if not
+    public void requireDescribeAll(RequestContext caller, ClusterImage image, List<String> groups) {
+        requireCluster(caller, Operation.DESCRIBE);
+        if (!image.topics().all().stream().allMatch(topic -> mayDescribeTopic(caller, topic.name()))
+                || !groups.stream().allMatch(group -> mayDescribeGroup(caller, group))) {
+            throw denied(caller, "DESCRIBE all topics and groups");
+        }
+    }
+
     /// Returns the topic for `key` if the caller may perform `operation` on it. Clients may read
     /// internal topics but not write or delete them.
     ///
@@ -112,16 +132,16 @@ public final class AccessControl {
 
     private void require(RequestContext caller, Operation operation, Resource resource) {
         if (!allows(caller, operation, resource)) {
-            throw new ApiException(
-                    ApiError.of(
-                            ErrorReason.ACL_DENIED,
-                            "principal "
-                                    + MessageSanitizer.quote(caller.principal().name())
-                                    + " is not authorized to "
-                                    + operation
-                                    + " "
-                                    + describe(resource)));
+            throw denied(caller, operation + " " + describe(resource));
         }
+    }
+
+    private static ApiException denied(RequestContext caller, String action) {
+        var principal = MessageSanitizer.quote(caller.principal().name());
+        return new ApiException(
+                ApiError.of(
+                        ErrorReason.ACL_DENIED,
+                        "principal " + principal + " is not authorized to " + action));
     }
 
     private static String describe(Resource resource) {

@@ -9,14 +9,13 @@ import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.metadata.image.ClusterImage;
+import dev.weir.broker.security.core.Visibility;
+import dev.weir.metadata.history.MetadataHistory;
 import dev.weir.metadata.image.MetadataHistoryEntry;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -47,11 +46,6 @@ public final class ClusterStatusService {
         return collector;
     }
 
-    /// Returns the latest metadata image.
-    public ClusterImage image() {
-        return metadata.image();
-    }
-
     /// Searches the topics that the caller may describe. Requires `DESCRIBE` on the cluster.
     public CompletionStage<TopicSearch.Result> topics(
             TopicSearch.Query query, RequestContext caller) {
@@ -80,7 +74,7 @@ public final class ClusterStatusService {
                                         metadata.image(),
                                         clusterStatus,
                                         collector::trend,
-                                        name -> access.mayDescribeGroup(caller, name)));
+                                        access.visibility(caller)));
     }
 
     /// Returns the status of one group. Fails if no coordinator reports the group.
@@ -101,7 +95,11 @@ public final class ClusterStatusService {
                                 throw new ApiException(
                                         GroupApiErrors.of(GroupError.UNKNOWN_GROUP, name));
                             }
-                            return GroupSearch.row(group, metadata.image(), collector.trend(name));
+                            return GroupSearch.row(
+                                    group,
+                                    metadata.image(),
+                                    collector.trend(name),
+                                    access.visibility(caller));
                         });
     }
 
@@ -130,30 +128,40 @@ public final class ClusterStatusService {
     public CompletionStage<Optional<ChangePage>> changes(ChangeQuery query, RequestContext caller) {
         access.requireCluster(caller, Operation.DESCRIBE);
         var cacheKey = new CacheKey(query, metadata.image().offset());
-        var cached = changes.get(cacheKey);
+        var visibility = access.visibility(caller);
+        var cached = changes.get(cacheKey, visibility);
         if (cached.isPresent()) {
             return CompletableFuture.completedStage(cached);
         }
         var substring = SearchTextValidator.lowerCase("text", query.text);
         return metadata.readHistory(
                 history ->
-                        changes.put(
+                        changes.compute(
                                 cacheKey,
-                                new ChangePage(
-                                        history.changes(
-                                                query.beforeOffset,
-                                                query.limit,
-                                                change -> change(change, query, substring)),
-                                        history.earliestOffset())));
+                                visibility,
+                                visible -> page(history, query, substring, visible)));
+    }
+
+    private static ChangePage page(
+            MetadataHistory history, ChangeQuery query, String substring, Visibility visibility) {
+        return new ChangePage(
+                history.changes(
+                        query.beforeOffset,
+                        query.limit,
+                        entry -> change(entry, query, substring, visibility)),
+                history.earliestOffset());
     }
 
     private static Optional<Change> change(
-            MetadataHistoryEntry change, ChangeQuery query, String substring) {
+            MetadataHistoryEntry change,
+            ChangeQuery query,
+            String substring,
+            Visibility visibility) {
         if (change.timeMs() > query.untilMs
                 || (query.userInitiatedOnly && change.batch().author().isEmpty())) {
             return Optional.empty();
         }
-        return ChangeDescription.of(change)
+        return ChangeDescription.of(change, visibility)
                 .filter(
                         description ->
                                 description.text().toLowerCase(Locale.ROOT).contains(substring))
@@ -171,34 +179,5 @@ public final class ClusterStatusService {
         return metadata.status().voters().stream()
                 .map(voter -> voter.nodeId())
                 .collect(Collectors.toList());
-    }
-
-    /// A small LRU cache for the results of frequently repeated queries. Entries never expire, so
-    /// the key must include everything that the result depends on.
-    ///
-    /// Thread-safe.
-    private static final class ResultCache<K, V> {
-
-        private static final int MAX_ENTRIES = 16;
-
-        private final Map<K, V> results =
-                new LinkedHashMap<>(MAX_ENTRIES, 0.75f, true) {
-                    private static final long serialVersionUID = 1L;
-
-                    @Override
-                    protected boolean removeEldestEntry(Map.Entry<K, V> eldest) {
-                        return size() > MAX_ENTRIES;
-                    }
-                };
-
-        synchronized Optional<V> get(K key) {
-            return Optional.ofNullable(results.get(key));
-        }
-
-        /// Caches `result` and returns it.
-        synchronized V put(K key, V result) {
-            results.put(key, result);
-            return result;
-        }
     }
 }

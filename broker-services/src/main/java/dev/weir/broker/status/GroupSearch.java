@@ -1,20 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.status;
 
+import dev.weir.broker.security.core.Visibility;
 import dev.weir.broker.status.core.ClusterStatus;
 import dev.weir.broker.status.core.GroupLag;
 import dev.weir.broker.status.core.LagTrend;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.image.TopicImage;
 
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.UUID;
 import java.util.function.Function;
-import java.util.function.Predicate;
 
 /// Filters, sorts and paginates the consumer groups in a [ClusterStatus], with their lag.
 /// Stateless.
@@ -61,8 +62,13 @@ public final class GroupSearch {
 
     /// One group in a search result.
     ///
-    /// @param topics up to ten topics that the group consumes or has committed offsets for
-    public record Row(GroupLag lag, List<String> topics, LagTrend trend) {}
+    /// @param topicNames the names of the existing topics in `lag`, by id
+    public record Row(GroupLag lag, Map<UUID, String> topicNames, LagTrend trend) {
+        /// Returns up to ten topics that the group consumes or has committed offsets for.
+        public List<String> topics() {
+            return topicNames.values().stream().sorted().limit(MAX_TOPICS).toList();
+        }
+    }
 
     /// One page of a search.
     ///
@@ -73,25 +79,25 @@ public final class GroupSearch {
     /// Runs a search.
     ///
     /// @param trends returns a group's lag trend by name
-    /// @param isVisible whether the caller may describe a group
+
     public static Result run(
             Query query,
             ClusterImage image,
             ClusterStatus clusterStatus,
             Function<String, LagTrend> trends,
-            Predicate<String> isVisible) {
+            Visibility visibility) {
         var substring = SearchTextValidator.lowerCase("name_contains", query.nameContains);
         var found = new ArrayList<Row>();
         var countsByFilter = new EnumMap<Filter, Integer>(Filter.class);
         for (var lag : clusterStatus.groups().values()) {
             var name = lag.summary().group();
-            if (!isVisible.test(name)) {
+            if (!visibility.groups().test(name)) {
                 continue;
             }
-            var row = row(lag, image, trends.apply(name));
+            var row = row(lag, image, trends.apply(name), visibility);
             boolean nameMatches =
                     name.toLowerCase(Locale.ROOT).contains(substring)
-                            || row.topics.stream()
+                            || row.topics().stream()
                                     .anyMatch(
                                             each ->
                                                     each.toLowerCase(Locale.ROOT)
@@ -118,18 +124,20 @@ public final class GroupSearch {
                 countsByFilter);
     }
 
-    /// Builds the result row for one group.
-    public static Row row(GroupLag lag, ClusterImage image, LagTrend trend) {
-        var topics =
-                lag.partitions().stream()
-                        .map(partition -> partition.id().topicId())
-                        .distinct()
-                        .flatMap(id -> image.topics().topic(id).stream())
-                        .map(TopicImage::name)
-                        .sorted()
-                        .limit(MAX_TOPICS)
-                        .toList();
-        return new Row(lag, topics, trend);
+    /// Builds the result row for one group, without its hidden topics. A group with such topics has
+    /// no trend, because the samples include them.
+    static Row row(GroupLag lag, ClusterImage image, LagTrend trend, Visibility visibility) {
+        var names = new HashMap<UUID, String>();
+        lag.partitions()
+                .forEach(
+                        each ->
+                                image.topics()
+                                        .topic(each.id().topicId())
+                                        .ifPresent(
+                                                topic -> names.put(topic.topicId(), topic.name())));
+        return names.values().removeIf(visibility.topics().negate())
+                ? new Row(lag.restrictedTo(names.keySet()), names, LagTrend.NONE)
+                : new Row(lag, names, trend);
     }
 
     private static boolean matchesFilter(Filter filter, Row row) {

@@ -120,7 +120,12 @@ final class GroupExplainer {
                         boundsById ->
                                 messages.group(
                                         new GroupFacts(
-                                                group, image, boundsById, offsetsRetention(), now),
+                                                group,
+                                                image,
+                                                boundsById,
+                                                offsetsRetention(),
+                                                now,
+                                                context.groups().access().visibility(caller)),
                                         boundsById));
     }
 }

@@ -30,7 +30,7 @@ final class ReassignmentMessages {
                         .setMinDurationMs(plan.minDurationMs())
                         .addAllWarnings(plan.warnings());
         plan.maxDurationMs().ifPresent(message::setMaxDurationMs);
-        for (var change : listed(plan.partitions())) {
+        for (var change : listed(plan.visiblePartitions())) {
             message.addPartitionsBuilder()
                     .setTopic(change.topic())
                     .setPartition(change.id().partition())

@@ -37,7 +37,7 @@ final class StorageAdminMessages {
                         .setTotalPartitions(plan.partitions().size())
                         .setUnknownPartitions(plan.unknownPartitions())
                         .setTotal(estimate(plan.total()));
-        plan.partitions().stream()
+        plan.visiblePartitions().stream()
                 .limit(MAX_LISTED_PARTITIONS)
                 .forEach(
                         entry -> {

@@ -128,10 +128,7 @@ public final class ClusterStatusGrpcHandler
                 caller ->
                         statusService
                                 .group(request.getGroup(), caller)
-                                .thenApply(
-                                        row ->
-                                                ClusterStatusMessages.progress(
-                                                        row, statusService.image())));
+                                .thenApply(ClusterStatusMessages::progress));
     }
 
     @Override

@@ -20,8 +20,6 @@ import dev.weir.broker.status.ClusterStatusService;
 import dev.weir.broker.status.GroupSearch;
 import dev.weir.broker.status.TopicSearch;
 import dev.weir.broker.status.core.LagTrend;
-import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.image.TopicImage;
 
 /// Converts the results of cluster status queries (nodes, topics, groups, metadata changes) to
 /// protobuf responses.
@@ -130,17 +128,17 @@ final class ClusterStatusMessages {
         return message.build();
     }
 
-    /// Converts a group's lag and its history, using `image` to look up topic names.
-    static DescribeGroupProgressResponse progress(GroupSearch.Row row, ClusterImage image) {
+    /// Converts a group's lag and its history.
+    static DescribeGroupProgressResponse progress(GroupSearch.Row row) {
         var response = DescribeGroupProgressResponse.newBuilder().setGroup(group(row));
         for (var partition : row.lag().partitions()) {
-            var topic = image.topics().topic(partition.id().topicId()).map(TopicImage::name);
-            if (topic.isEmpty()) {
+            var topic = row.topicNames().get(partition.id().topicId());
+            if (topic == null) {
                 continue;
             }
             var message =
                     PartitionProgress.newBuilder()
-                            .setTopic(topic.get())
+                            .setTopic(topic)
                             .setPartition(partition.id().partition())
                             .setOwner(partition.owner())
                             .setLagMs(partition.lagMs());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.explain.core;
 
+import dev.weir.broker.security.core.Visibility;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.image.ClusterImage;
@@ -18,6 +19,7 @@ import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.DirectoryFailed;
 import dev.weir.metadata.record.DirectoryRestored;
 import dev.weir.metadata.record.FeatureLevelSet;
+import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
@@ -44,8 +46,53 @@ public record ChangeDescription(
 
     private static final String ANONYMOUS = "anonymous";
 
-    /// Describes a history entry, or returns empty if it is only internal bookkeeping.
-    public static Optional<ChangeDescription> of(MetadataHistoryEntry change) {
+    /// Describes a history entry without its records about hidden topics and groups. Returns empty
+    /// if nothing remains, or only internal bookkeeping.
+    public static Optional<ChangeDescription> of(
+            MetadataHistoryEntry change, Visibility visibility) {
+        var batch = change.batch();
+        var visible =
+                batch.records().stream()
+                        .filter(record -> isVisible(record, change, visibility))
+                        .toList();
+        if (visible.isEmpty()) {
+            return Optional.empty();
+        }
+        var filtered =
+                new MetadataBatch(batch.activationId(), batch.seq(), visible, batch.author());
+        return of(
+                new MetadataHistoryEntry(
+                        change.offset(),
+                        change.timeMs(),
+                        filtered,
+                        change.before(),
+                        change.after()));
+    }
+
+    private static boolean isVisible(
+            MetadataRecord record, MetadataHistoryEntry change, Visibility visibility) {
+        var scope =
+                switch (record) {
+                    case TopicCreated each -> new ConfigScope.Topic(each.topicId());
+                    case TopicDeleted each -> new ConfigScope.Topic(each.topicId());
+                    case PartitionCreated each -> new ConfigScope.Topic(each.topicId());
+                    case PartitionChanged each -> new ConfigScope.Topic(each.topicId());
+                    case ReplicasChanged each -> new ConfigScope.Topic(each.topicId());
+                    case RecordsDeleted each -> new ConfigScope.Topic(each.topicId());
+                    case ConfigSet each -> each.scope();
+                    case ConfigRemoved each -> each.scope();
+                    // The descriptions of other records name only nodes.
+                    default -> new ConfigScope.Cluster();
+                };
+        return switch (scope) {
+            case ConfigScope.Topic(var id) ->
+                    name(id, change).filter(visibility.topics()).isPresent();
+            case ConfigScope.Group(var name) -> visibility.groups().test(name);
+            case ConfigScope.Cluster _, ConfigScope.Broker _ -> true;
+        };
+    }
+
+    static Optional<ChangeDescription> of(MetadataHistoryEntry change) {
         var records = change.batch().records();
         var actor = actor(change.batch().author());
         var removal = removal(actor, change);

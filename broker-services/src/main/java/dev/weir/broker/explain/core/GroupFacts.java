@@ -3,6 +3,7 @@ package dev.weir.broker.explain.core;
 
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.broker.group.core.GroupSnapshot;
+import dev.weir.broker.security.core.Visibility;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.core.LogBounds;
@@ -19,12 +20,14 @@ import java.util.Map;
 /// @param offsetsRetention how long offsets are retained after the last member has left and the
 ///   last commit was made
 /// @param now the time of the snapshot, on the coordinator's clocks
+/// @param visibility the topics that the findings may cover
 public record GroupFacts(
         GroupSnapshot group,
         ClusterImage image,
         Map<TopicIdPartition, LogBounds> bounds,
         EffectiveSetting offsetsRetention,
-        CoordinatorTimestamp now) {
+        CoordinatorTimestamp now,
+        Visibility visibility) {
 
     /// Copies the bounds.
     public GroupFacts {

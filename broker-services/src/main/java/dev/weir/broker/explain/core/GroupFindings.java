@@ -74,6 +74,8 @@ public final class GroupFindings {
     private static Finding healthy(GroupFacts facts) {
         int members = facts.group().members().size();
         var uncommitted = facts.group().partitions();
+        boolean hasHidden =
+                uncommitted.removeIf(id -> facts.visibility().hides(facts.image(), id.topicId()));
         uncommitted.removeAll(facts.group().offsets().keySet());
         return Finding.of(
                 FindingCode.GROUP_HEALTHY,
@@ -84,7 +86,8 @@ public final class GroupFindings {
                                 ? ", and the group has no lag"
                                 : "; the lag is unknown in "
                                         + FindingText.partitions(uncommitted.size())
-                                        + " without a committed offset"));
+                                        + " without a committed offset")
+                        + (hasHidden ? " (hidden topics were not checked)" : ""));
     }
 
     private static Finding empty(GroupFacts facts) {

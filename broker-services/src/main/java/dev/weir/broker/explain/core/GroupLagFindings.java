@@ -4,6 +4,7 @@ package dev.weir.broker.explain.core;
 import dev.weir.broker.explain.core.Finding.Measure;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.image.TopicImage;
 
 import org.jspecify.annotations.Nullable;
 
@@ -62,12 +63,14 @@ final class GroupLagFindings {
         return progress;
     }
 
-    /// Returns a partition name such as `orders-3`, or empty if the topic was deleted.
+    /// Returns a partition name such as `orders-3`, or empty if the topic is deleted or hidden.
     static Optional<String> name(GroupFacts facts, TopicIdPartition partition) {
         return facts.image()
                 .topics()
                 .topic(partition.topicId())
-                .map(topic -> topic.name() + "-" + partition.partition());
+                .map(TopicImage::name)
+                .filter(facts.visibility().topics())
+                .map(topic -> topic + "-" + partition.partition());
     }
 
     private void add(TopicIdPartition partition, String name, boolean isOwned) {

@@ -58,7 +58,21 @@ final class MemberFindings {
                 revoking.stream()
                         .flatMap(member -> member.state().ownership().entrySet().stream())
                         .filter(grant -> !grant.getValue().isAssigned())
-                        .flatMap(grant -> GroupLagFindings.name(facts, grant.getKey()).stream())
+                        .flatMap(
+                                grant ->
+                                        facts
+                                                .image()
+                                                .topics()
+                                                .topic(grant.getKey().topicId())
+                                                .map(
+                                                        topic ->
+                                                                facts.visibility()
+                                                                        .partitionName(
+                                                                                topic.name(),
+                                                                                grant.getKey()
+                                                                                        .partition()))
+                                                .stream())
+                        .distinct()
                         .sorted()
                         .toList();
         return Optional.of(
@@ -91,7 +105,11 @@ final class MemberFindings {
         var subscribers =
                 members(
                         facts,
-                        member -> missing.addAll(topics.missing(member.state().subscription())));
+                        member ->
+                                missing.addAll(
+                                        topics.missing(member.state().subscription()).stream()
+                                                .filter(facts.visibility().topics())
+                                                .toList()));
         if (missing.isEmpty()) {
             return Optional.empty();
         }

@@ -4,6 +4,7 @@ package dev.weir.broker.health.core;
 import dev.weir.broker.explain.core.FindingText;
 import dev.weir.broker.explain.core.ReassignmentFindings;
 import dev.weir.broker.problem.core.HealthCode;
+import dev.weir.broker.security.core.Visibility;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 
@@ -17,7 +18,7 @@ import java.util.List;
 /// @param blocked the number of partitions whose reassignment is blocked
 record BlockedReassignmentFindings(int blocked, List<ClusterFinding> findings) {
 
-    static BlockedReassignmentFindings of(ClusterImage image) {
+    static BlockedReassignmentFindings of(ClusterImage image, Visibility visibility) {
         var byCause = new LinkedHashMap<ReassignmentFindings.Blocker, List<TopicIdPartition>>();
         for (var id : image.topics().reassigning()) {
             ReassignmentFindings.blocker(image, id)
@@ -29,30 +30,37 @@ record BlockedReassignmentFindings(int blocked, List<ClusterFinding> findings) {
         return new BlockedReassignmentFindings(
                 byCause.values().stream().mapToInt(List::size).sum(),
                 byCause.entrySet().stream()
-                        .map(each -> finding(each.getKey(), each.getValue(), image))
+                        .map(each -> finding(each.getKey(), each.getValue(), image, visibility))
                         .toList());
     }
 
     private static ClusterFinding finding(
             ReassignmentFindings.Blocker blocker,
             List<TopicIdPartition> partitions,
-            ClusterImage image) {
-        var example = partitions.getFirst();
+            ClusterImage image,
+            Visibility visibility) {
+        var example =
+                partitions.stream()
+                        .filter(id -> !visibility.hides(image, id.topicId()))
+                        .findFirst()
+                        .orElse(partitions.getFirst());
         var topic = image.topics().topic(example.topicId()).orElseThrow().name();
-        var name = topic + "-" + example.partition();
-        return ClusterFinding.degraded(
+        var name = visibility.partitionName(topic, example.partition());
+        var title =
+                partitions.size() == 1
+                        ? "The reassignment of " + name + " is blocked"
+                        : "The reassignments of %s are blocked, %s among them"
+                                .formatted(FindingText.partitions(partitions.size()), name);
+        var finding =
+                ClusterFinding.degraded(
                         HealthCode.REASSIGNMENTS_BLOCKED,
                         ClusterFinding.Subject.topic(topic),
-                        partitions.size() == 1
-                                ? "The reassignment of " + name + " is blocked"
-                                : "The reassignments of "
-                                        + FindingText.partitions(partitions.size())
-                                        + " are blocked, "
-                                        + name
-                                        + " among them",
+                        title,
                         FindingText.sentence(blocker.cause())
                                 + " "
-                                + FindingText.sentence(blocker.advice()))
-                .withCommand("weir explain partition " + topic + " " + example.partition());
+                                + FindingText.sentence(blocker.advice()));
+        return visibility.topics().test(topic)
+                ? finding.withCommand("weir explain partition " + topic + " " + example.partition())
+                : finding.withheld(title);
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.health.core;
 
+import dev.weir.broker.security.core.Visibility;
 import dev.weir.broker.status.core.ClusterStatus;
 import dev.weir.broker.status.core.LagTrend;
 import dev.weir.broker.status.core.NodeReport;
@@ -33,6 +34,7 @@ import java.util.SortedMap;
 /// @param trends the lag trend of each consumer group, by group id
 /// @param hasKafkaGateway whether Kafka clients use one address for the whole cluster, so that no
 ///   client depends on the client addresses of the nodes
+/// @param visibility the topics and groups that the findings may name and describe
 public record ClusterFacts(
         int nodeId,
         ClusterImage image,
@@ -42,7 +44,8 @@ public record ClusterFacts(
         Map<Integer, Long> fencedSinceMs,
         ClusterStatus clusterStatus,
         Map<String, LagTrend> trends,
-        boolean hasKafkaGateway) {
+        boolean hasKafkaGateway,
+        Visibility visibility) {
 
     /// Returns whether a node is fenced or not registered.
     boolean isFenced(int id) {

@@ -75,6 +75,17 @@ public record ClusterFinding(
                 code, severity, actionRequired, subject, title, detail, command, newSinceMs);
     }
 
+    /// Returns a copy for a caller who may not describe the finding's topic or group. It has the
+    /// same effect on the cluster's status.
+    ///
+    /// @param newTitle names no topic or group
+    ClusterFinding withheld(String newTitle) {
+        var notice =
+                "The details concern topics or groups that you are not authorized to describe.";
+        return new ClusterFinding(
+                code, severity, actionRequired, Subject.cluster(), newTitle, notice, "", 0);
+    }
+
     /// Marks a finding that follows from metadata that may be out of date.
     ClusterFinding asLastKnown() {
         return new ClusterFinding(

@@ -3,6 +3,7 @@ package dev.weir.broker.health.core;
 
 import dev.weir.broker.explain.core.FindingText;
 import dev.weir.broker.explain.core.ReassignmentFindings;
+import dev.weir.broker.security.core.Visibility;
 import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
@@ -21,7 +22,8 @@ final class ClusterNotices {
     private ClusterNotices() {}
 
     /// @param runningReassignments the number of reassignments that are not blocked
-    static List<ClusterNotice> of(ClusterImage image, int runningReassignments) {
+    static List<ClusterNotice> of(ClusterFacts facts, int runningReassignments) {
+        var image = facts.image();
         var notices = new ArrayList<ClusterNotice>();
         if (runningReassignments > 0) {
             notices.add(
@@ -48,7 +50,7 @@ final class ClusterNotices {
                                 ""));
             }
         }
-        singleReplicaTopics(image).ifPresent(notices::add);
+        singleReplicaTopics(image, facts.visibility()).ifPresent(notices::add);
         upgrade(image).ifPresent(notices::add);
         return notices;
     }
@@ -87,7 +89,8 @@ final class ClusterNotices {
     }
 
     /// Internal topics are left out, because the controller raises their replication factor.
-    private static Optional<ClusterNotice> singleReplicaTopics(ClusterImage image) {
+    private static Optional<ClusterNotice> singleReplicaTopics(
+            ClusterImage image, Visibility visibility) {
         if (image.brokers().assignable().size() < RECOMMENDED_REPLICATION_FACTOR) {
             return Optional.empty();
         }
@@ -100,6 +103,7 @@ final class ClusterNotices {
                                                 .anyMatch(
                                                         state -> state.finalReplicas().size() == 1))
                         .map(TopicImage::name)
+                        .filter(visibility.topics())
                         .sorted()
                         .toList();
         if (names.isEmpty()) {

@@ -63,7 +63,7 @@ public final class HealthEvaluator {
         isMetadataCurrent =
                 quorum.isPresent() && facts.image().offset() >= quorum.get().metadataOffset();
         partitions = UnhealthyPartitionFindings.of(facts, quorum.isPresent());
-        reassignments = BlockedReassignmentFindings.of(facts.image());
+        reassignments = BlockedReassignmentFindings.of(facts.image(), facts.visibility());
         groups = LaggingGroups.of(facts);
     }
 
@@ -127,7 +127,7 @@ public final class HealthEvaluator {
                 detail(),
                 List.copyOf(findings),
                 isMetadataCurrent
-                        ? ClusterNotices.of(facts.image(), reassigning - reassignments.blocked())
+                        ? ClusterNotices.of(facts, reassigning - reassignments.blocked())
                         : List.of(),
                 facts.image().offset(),
                 quorum,

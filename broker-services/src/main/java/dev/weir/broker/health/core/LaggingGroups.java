@@ -50,6 +50,7 @@ record LaggingGroups(List<LaggingGroup> groups, int ignored, int unknown) {
     /// @param member the label of the member that owns that record's partition; empty if none does
     /// @param stoppedSinceMs the wall-clock time of its last activity; present if it has had no
     ///   members and no commits for a minute
+    /// @param isHidden whether the group or `topic` is hidden from the caller
     record LaggingGroup(
             String name,
             String topic,
@@ -57,7 +58,8 @@ record LaggingGroups(List<LaggingGroup> groups, int ignored, int unknown) {
             long records,
             boolean isGrowing,
             String member,
-            OptionalLong stoppedSinceMs) {}
+            OptionalLong stoppedSinceMs,
+            boolean isHidden) {}
 
     static LaggingGroups of(ClusterFacts facts) {
         // Two coordinators can report the same group during a coordinator change; only one report
@@ -105,27 +107,30 @@ record LaggingGroups(List<LaggingGroup> groups, int ignored, int unknown) {
                                                 ? isSubscribed(each, report)
                                                 : !isStopped || isWrittenSince(each, report, facts))
                         .toList();
-        return partitions.stream()
-                .max(Comparator.comparingLong(PartitionLag::lagMs))
-                .map(
-                        worst ->
-                                new LaggingGroup(
-                                        name,
-                                        facts.image()
-                                                .topics()
-                                                .topic(worst.id().topicId())
-                                                .map(TopicImage::name)
-                                                .orElse("?"),
-                                        worst.lagMs(),
-                                        partitions.stream()
-                                                .mapToLong(each -> each.lag().orElse(0))
-                                                .sum(),
-                                        isGrowing,
-                                        report.memberLabels()
-                                                .getOrDefault(worst.owner(), worst.owner()),
-                                        isStopped
-                                                ? OptionalLong.of(report.idleSinceMs())
-                                                : OptionalLong.empty()));
+        var worst =
+                partitions.stream().max(Comparator.comparingLong(PartitionLag::lagMs)).orElse(null);
+        if (worst == null) {
+            return Optional.empty();
+        }
+        var image = facts.image();
+        var visibility = facts.visibility();
+        return Optional.of(
+                new LaggingGroup(
+                        name,
+                        image.topics()
+                                .topic(worst.id().topicId())
+                                .map(TopicImage::name)
+                                .orElse("?"),
+                        worst.lagMs(),
+                        partitions.stream()
+                                .filter(each -> !visibility.hides(image, each.id().topicId()))
+                                .mapToLong(each -> each.lag().orElse(0))
+                                .sum(),
+                        isGrowing,
+                        report.memberLabels().getOrDefault(worst.owner(), worst.owner()),
+                        isStopped ? OptionalLong.of(report.idleSinceMs()) : OptionalLong.empty(),
+                        !visibility.groups().test(name)
+                                || visibility.hides(image, worst.id().topicId())));
     }
 
     private static boolean isSubscribed(PartitionLag partition, GroupReport report) {
@@ -154,11 +159,12 @@ record LaggingGroups(List<LaggingGroup> groups, int ignored, int unknown) {
                     >= (isStopped || group.isGrowing
                             ? GROWING_LAG_THRESHOLD_MS
                             : STEADY_LAG_THRESHOLD_MS)) {
+                var finding = isStopped ? withoutMembers(group) : lagging(group);
+                var command = "weir explain group " + FindingText.shellQuote(group.name);
                 findings.add(
-                        (isStopped ? withoutMembers(group) : lagging(group))
-                                .withCommand(
-                                        "weir explain group "
-                                                + FindingText.shellQuote(group.name)));
+                        group.isHidden
+                                ? finding.withheld("A consumer group is lagging")
+                                : finding.withCommand(command));
             }
         }
         return findings;

@@ -10,6 +10,7 @@ import dev.weir.broker.status.core.NodeReport;
 import dev.weir.broker.status.core.NodeReport.Directory;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -60,11 +61,23 @@ final class NodeReportFindings {
                             problem.severity(),
                             true,
                             subject,
-                            node + ": " + problem.message(),
+                            node + ": " + withoutHiddenTopics(problem.message()),
                             FindingText.sentence(problem.remedy()),
                             "",
                             0));
         }
+    }
+
+    /// Drops the lists of topics that end the message about diverged metadata if they name a hidden
+    /// topic. Nodes report that message as text.
+    private String withoutHiddenTopics(String message) {
+        var parts = List.of(message.split("\\. Topics only on node \\d+: ", -1));
+        boolean isVisible =
+                parts.stream()
+                        .skip(1)
+                        .flatMap(list -> Arrays.stream(list.split(", | and \\d+ more")))
+                        .allMatch(facts.visibility().topics());
+        return isVisible ? message : parts.getFirst();
     }
 
     private void addDelays() {
@@ -189,13 +202,16 @@ final class NodeReportFindings {
                 || facts.isFenced(report.nodeId())) {
             return;
         }
-        var name = topic.get().name() + "-" + fault.example().partition();
+        var topicName = topic.get().name();
+        var name = facts.visibility().partitionName(topicName, fault.example().partition());
         var replicas =
                 fault.count() == 1
                         ? name
                         : FindingText.partitions(fault.count()) + ", such as " + name;
         var command =
-                "weir explain partition " + topic.get().name() + " " + fault.example().partition();
+                facts.visibility().topics().test(topicName)
+                        ? "weir explain partition " + topicName + " " + fault.example().partition()
+                        : "";
         replicaFinding(fault, name, replicas)
                 .ifPresent(finding -> findings.add(finding.withCommand(command)));
     }

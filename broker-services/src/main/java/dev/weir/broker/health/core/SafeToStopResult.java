@@ -2,6 +2,7 @@
 package dev.weir.broker.health.core;
 
 import dev.weir.broker.explain.core.FindingText;
+import dev.weir.broker.security.core.Visibility;
 import dev.weir.metadata.record.PartitionState;
 
 import java.util.ArrayList;
@@ -65,6 +66,10 @@ public record SafeToStopResult(boolean safeToStop, String reason) {
                 if (others == 0 && state.replicas().size() == 1) {
                     soleReplicas++;
                 } else if (others == 0 || (others < needed && state.isr().size() >= needed)) {
+                    if (!facts.visibility().topics().test(topic.name())) {
+                        return new SafeToStopResult(
+                                false, Visibility.HIDDEN_PARTITION + " needs it");
+                    }
                     return new SafeToStopResult(
                             false,
                             "%s-%d needs it%s: writes require %d of its %d replicas"

@@ -7,7 +7,7 @@ import dev.weir.broker.explain.core.LeaderlessFindings;
 import dev.weir.broker.explain.core.PartitionFacts;
 import dev.weir.broker.health.core.ClusterFinding.Subject;
 import dev.weir.broker.problem.core.HealthCode;
-import dev.weir.common.TopicIdPartition;
+import dev.weir.broker.security.core.Visibility;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.PartitionState;
 
@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
 
 /// Checks cluster health for partitions that are offline, below `min.insync.replicas` or
 /// under-replicated. Each category is reported as one finding, because it may contain thousands of
@@ -29,38 +30,53 @@ record UnhealthyPartitionFindings(
 
     /// The partitions that have the same problem.
     private static final class Category {
-
+        /// The names of the first two visible partitions.
         private final List<String> names = new ArrayList<>();
+
+        private int size;
+
+        /// The first visible partition or, if there is none, a hidden one.
         private @Nullable Example example;
+
         private long sinceMs = Long.MAX_VALUE;
 
-        void add(TopicImage topic, TopicIdPartition id, PartitionState state, long since) {
-            if (example == null) {
-                example = new Example(topic, id.partition(), state);
-            }
-            names.add(topic.name() + "-" + id.partition());
+        void add(Example partition, long since, Visibility visibility) {
+            size++;
             sinceMs = Math.min(sinceMs, since);
+            if (names.isEmpty()) {
+                example = partition;
+            }
+            if (names.size() < 2 && visibility.topics().test(partition.topic().name())) {
+                names.add(partition.topic().name() + "-" + partition.partition());
+            }
         }
 
         /// Returns the subject and verb of a title, such as `orders-0 has` or `12 partitions have`.
         String subject(String singular, String plural) {
-            return names.size() == 1
-                    ? names.getFirst() + " " + singular
-                    : FindingText.partitions(names.size()) + " " + plural;
+            return size == 1
+                    ? (names.isEmpty() ? "1 partition" : names.getFirst()) + " " + singular
+                    : FindingText.partitions(size) + " " + plural;
         }
 
         /// Returns a suffix with examples, such as `, orders-0 and orders-3 among them`.
         String examples() {
-            return names.size() == 1
+            return size == 1 || names.isEmpty()
                     ? ""
                     : ", "
-                            + String.join(" and ", names.subList(0, Math.min(2, names.size())))
-                            + (names.size() == 2 ? "" : " among them");
+                            + String.join(" and ", names)
+                            + (size == names.size() ? "" : " among them");
         }
 
-        /// Returns the first partition. The category must not be empty.
-        Example example() {
-            return Objects.requireNonNull(example);
+        /// Returns the category's finding, or empty if it has no partitions.
+        Optional<ClusterFinding> finding(Function<Example, ClusterFinding> describe) {
+            if (example == null) {
+                return Optional.empty();
+            }
+            var finding = describe.apply(example);
+            return Optional.of(
+                    names.isEmpty()
+                            ? finding.withheld(finding.title())
+                            : finding.withCommand(example.explainCommand()).withSinceMs(sinceMs));
         }
     }
 
@@ -85,32 +101,32 @@ record UnhealthyPartitionFindings(
                 continue;
             }
             withSingleIsr += state.isr().size() == 1 && state.replicationFactor() > 1 ? 1 : 0;
+            var partition = new Example(topic, id.partition(), state);
             if (state.leader().isEmpty()) {
-                leaderless.add(topic, id, state, each.getValue());
+                leaderless.add(partition, each.getValue(), facts.visibility());
             } else if (state.isr().size() < facts.minInsync(topic, state)) {
-                underMinIsr.add(topic, id, state, each.getValue());
+                underMinIsr.add(partition, each.getValue(), facts.visibility());
             } else if (state.replicas().stream()
                     .anyMatch(node -> !state.isr().contains(node) && !facts.isFenced(node))) {
-                catchingUp.add(topic, id, state, each.getValue());
+                catchingUp.add(partition, each.getValue(), facts.visibility());
             }
         }
         var findings = new ArrayList<ClusterFinding>();
-        if (!leaderless.names.isEmpty()) {
-            findings.add(leaderless(leaderless, facts, hasController));
-        }
-        if (!underMinIsr.names.isEmpty()) {
-            findings.add(underMinIsr(underMinIsr, facts));
-        }
-        if (!catchingUp.names.isEmpty()) {
-            findings.add(catchingUp(catchingUp, facts));
-        }
+        leaderless
+                .finding(example -> leaderless(leaderless, example, facts, hasController))
+                .ifPresent(findings::add);
+        underMinIsr
+                .finding(example -> underMinIsr(underMinIsr, example, facts))
+                .ifPresent(findings::add);
+        catchingUp
+                .finding(example -> catchingUp(catchingUp, example, facts))
+                .ifPresent(findings::add);
         return new UnhealthyPartitionFindings(
-                leaderless.names.size(), underMinIsr.names.size(), withSingleIsr, findings);
+                leaderless.size, underMinIsr.size, withSingleIsr, findings);
     }
 
     private static ClusterFinding leaderless(
-            Category category, ClusterFacts facts, boolean hasController) {
-        var example = category.example();
+            Category category, Example example, ClusterFacts facts, boolean hasController) {
         var finding =
                 LeaderlessFindings.of(
                         new PartitionFacts(
@@ -121,41 +137,37 @@ record UnhealthyPartitionFindings(
                                 hasController,
                                 new LeaderReport.Unavailable("the partition has no leader")));
         return ClusterFinding.broken(
-                        HealthCode.PARTITIONS_OFFLINE,
-                        Subject.topic(example.topic().name()),
-                        category.subject("has no leader", "have no leader") + category.examples(),
-                        FindingText.sentence(finding.cause())
-                                + " "
-                                + FindingText.sentence(finding.advice()))
-                .withCommand(example.explainCommand())
-                .withSinceMs(category.sinceMs);
+                HealthCode.PARTITIONS_OFFLINE,
+                Subject.topic(example.topic().name()),
+                category.subject("has no leader", "have no leader") + category.examples(),
+                FindingText.sentence(finding.cause())
+                        + " "
+                        + FindingText.sentence(finding.advice()));
     }
 
-    private static ClusterFinding underMinIsr(Category category, ClusterFacts facts) {
-        var example = category.example();
+    private static ClusterFinding underMinIsr(
+            Category category, Example example, ClusterFacts facts) {
         int inSync = example.state().isr().size();
         int needed = facts.minInsync(example.topic(), example.state());
         return ClusterFinding.broken(
-                        HealthCode.PARTITIONS_UNDER_MIN_ISR,
-                        Subject.topic(example.topic().name()),
-                        category.subject("rejects", "reject")
-                                + " writes with acks=all"
-                                + category.examples(),
-                        "%d of %d replicas %s in sync, but min.insync.replicas requires %d. %s must rejoin the ISR."
-                                .formatted(
-                                        inSync,
-                                        example.state().replicationFactor(),
-                                        inSync == 1 ? "is" : "are",
-                                        needed,
-                                        needed - inSync == 1
-                                                ? "One more node"
-                                                : needed - inSync + " more nodes"))
-                .withCommand(example.explainCommand())
-                .withSinceMs(category.sinceMs);
+                HealthCode.PARTITIONS_UNDER_MIN_ISR,
+                Subject.topic(example.topic().name()),
+                category.subject("rejects", "reject")
+                        + " writes with acks=all"
+                        + category.examples(),
+                "%d of %d replicas %s in sync, but min.insync.replicas requires %d. %s must rejoin the ISR."
+                        .formatted(
+                                inSync,
+                                example.state().replicationFactor(),
+                                inSync == 1 ? "is" : "are",
+                                needed,
+                                needed - inSync == 1
+                                        ? "One more node"
+                                        : needed - inSync + " more nodes"));
     }
 
-    private static ClusterFinding catchingUp(Category category, ClusterFacts facts) {
-        var example = category.example();
+    private static ClusterFinding catchingUp(
+            Category category, Example example, ClusterFacts facts) {
         var lagging =
                 example.state().replicas().stream()
                         .filter(
@@ -164,16 +176,14 @@ record UnhealthyPartitionFindings(
                                                 && !facts.isFenced(node))
                         .toList();
         var title =
-                category.names.size() == 1
+                category.size == 1 && !category.names.isEmpty()
                         ? category.names.getFirst()
                                 + " has "
                                 + example.state().isr().size()
                                 + " of "
                                 + example.state().replicationFactor()
                                 + " replicas in sync"
-                        : FindingText.partitions(category.names.size())
-                                + " are under-replicated"
-                                + category.examples();
+                        : category.subject("is", "are") + " under-replicated" + category.examples();
         return ClusterFinding.degraded(
                         HealthCode.PARTITIONS_UNDER_REPLICATED,
                         Subject.topic(example.topic().name()),
@@ -183,8 +193,6 @@ record UnhealthyPartitionFindings(
                                         + (lagging.size() == 1
                                                 ? " is catching up"
                                                 : " are catching up")))
-                .selfHealing()
-                .withCommand(example.explainCommand())
-                .withSinceMs(category.sinceMs);
+                .selfHealing();
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.reassignment.core;
 
+import dev.weir.broker.security.core.Visibility;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionState;
@@ -13,8 +14,12 @@ import java.util.Optional;
 ///
 /// @param nodes the reports by node id, without the nodes that are down or did not respond
 /// @param downForMs how long each fenced node has been down, without those for which it is unknown
+/// @param visibility the topics that plans and reports may name
 public record ClusterUsage(
-        ClusterImage image, Map<Integer, NodeUsage> nodes, Map<Integer, Long> downForMs) {
+        ClusterImage image,
+        Map<Integer, NodeUsage> nodes,
+        Map<Integer, Long> downForMs,
+        Visibility visibility) {
     public ClusterUsage {
         nodes = Map.copyOf(nodes);
         downForMs = Map.copyOf(downForMs);
@@ -25,8 +30,10 @@ public record ClusterUsage(
         return image.topics().partition(id).orElseThrow();
     }
 
+    /// Returns the name of a partition's topic, or an empty string if it is hidden.
     String topicName(TopicIdPartition id) {
-        return image.topics().topic(id.topicId()).orElseThrow().name();
+        var name = image.topics().topic(id.topicId()).orElseThrow().name();
+        return visibility.topics().test(name) ? name : "";
     }
 
     /// Returns the order in which partitions are listed: by topic name, and then by number.

@@ -159,11 +159,10 @@ public record DecommissionStatus(
                 .findFirst()
                 .map(
                         entry ->
-                                entry.waitingFor()
-                                        + " ("
-                                        + entry.topic()
-                                        + "-"
-                                        + entry.id().partition()
-                                        + ")");
+                                "%s (%s)"
+                                        .formatted(
+                                                entry.waitingFor(),
+                                                ReassignmentText.partitions(
+                                                        usage, List.of(entry.id()))));
     }
 }

@@ -40,6 +40,7 @@ public record PlacementPlan(
 
     /// The new target of one partition.
     ///
+    /// @param topic empty if the topic is hidden from the caller
     /// @param replicas the original replicas
     /// @param copyBytes the bytes that remain to be copied, over all new replicas
     public record PartitionChange(
@@ -78,6 +79,11 @@ public record PlacementPlan(
     /// reassignments that are already in progress.
     public record DiskChange(
             String path, long totalBytes, long beforeBytes, long peakBytes, long afterBytes) {}
+
+    /// Returns the changes that the caller may see.
+    public List<PartitionChange> visiblePartitions() {
+        return partitions.stream().filter(change -> !change.topic().isEmpty()).toList();
+    }
 
     /// Returns the target replicas by partition.
     public SortedMap<TopicIdPartition, List<Integer>> targets() {

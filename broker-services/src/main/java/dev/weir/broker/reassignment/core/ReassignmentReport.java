@@ -40,6 +40,7 @@ public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingM
 
     /// The reassignment of one partition.
     ///
+    /// @param topic empty if the topic is hidden from the caller
     /// @param totalBytes the size of all its new replicas when they are complete
     /// @param waitingFor a phrase that can follow "waiting for"
     public record Entry(

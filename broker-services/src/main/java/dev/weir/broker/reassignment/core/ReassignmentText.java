@@ -2,6 +2,7 @@
 package dev.weir.broker.reassignment.core;
 
 import dev.weir.broker.explain.core.FindingText;
+import dev.weir.broker.security.core.Visibility;
 import dev.weir.common.TopicIdPartition;
 
 import java.util.Collection;
@@ -10,13 +11,22 @@ import java.util.Collection;
 final class ReassignmentText {
     private ReassignmentText() {}
 
-    /// Names the first few partitions, such as `orders-0 and orders-1`.
+    /// Names the first few partitions and counts the hidden ones, such as `orders-0 and orders-1`
+    /// or `orders-0 (and 2 hidden partitions)`.
     static String partitions(ClusterUsage usage, Collection<TopicIdPartition> ids) {
-        return FindingText.abbreviatedList(
+        var names =
                 ids.stream()
+                        .filter(id -> !usage.topicName(id).isEmpty())
                         .sorted(usage.byName())
                         .map(id -> usage.topicName(id) + "-" + id.partition())
-                        .toList());
+                        .toList();
+        int hidden = ids.size() - names.size();
+        var listed = FindingText.abbreviatedList(names);
+        var counted =
+                hidden == 1
+                        ? Visibility.HIDDEN_PARTITION
+                        : FindingText.count(hidden) + " hidden partitions";
+        return hidden == 0 ? listed : names.isEmpty() ? counted : listed + " (and " + counted + ")";
     }
 
     /// Says why a node cannot receive or serve a replica, such as `node 4, which has been down for

@@ -13,7 +13,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeSet;
+import java.util.UUID;
 
 /// The lag of a consumer group, in records and in time, in total and per partition. Immutable.
 ///
@@ -52,6 +54,15 @@ public record GroupLag(
     /// Returns the number of partitions whose lag is unknown.
     public int unknownLagPartitions() {
         return (int) partitions.stream().filter(partition -> partition.lag.isEmpty()).count();
+    }
+
+    /// Returns the lag in the given topics alone. The sums of the offsets are 0.
+    public GroupLag restrictedTo(Set<UUID> topicIds) {
+        var kept =
+                partitions.stream().filter(each -> topicIds.contains(each.id.topicId())).toList();
+        long keptLag = kept.stream().mapToLong(each -> each.lag.orElse(0)).sum();
+        long keptLagMs = kept.stream().mapToLong(PartitionLag::lagMs).max().orElse(0);
+        return new GroupLag(summary, keptLag, keptLagMs, lastCommitMs, 0, 0, kept);
     }
 
     /// Computes the lag of a group.

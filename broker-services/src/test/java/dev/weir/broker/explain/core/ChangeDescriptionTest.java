@@ -3,6 +3,7 @@ package dev.weir.broker.explain.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.security.core.Visibility;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.MetadataHistoryEntry;
@@ -11,6 +12,7 @@ import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
+import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
 
 import org.junit.jupiter.api.Test;
@@ -18,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.UUID;
 
 /// Tests the text that [ChangeDescription] produces for entries of the metadata history.
 class ChangeDescriptionTest {
@@ -92,5 +95,25 @@ class ChangeDescriptionTest {
 
         assertThat(description.text()).isEqualTo("Node 3 left the ISR of t-0");
         assertThat(description.nodes()).containsExactly(3);
+    }
+
+    @Test
+    void omitsRecordsAboutHiddenTopicsAndGroups() {
+        var topic =
+                new ConfigSet(new ConfigScope.Topic(PartitionScenario.TOPIC), "retention.ms", "1");
+        var group = new ConfigSet(new ConfigScope.Group("g"), "consumer.session.timeout.ms", "1");
+        var cluster = new ConfigSet(new ConfigScope.Cluster(), "retention.bytes", "5");
+
+        assertThat(textWithAllHidden(new TopicDeleted(PartitionScenario.TOPIC))).isEmpty();
+        assertThat(textWithAllHidden(new TopicCreated(new UUID(7, 7), "new"))).isEmpty();
+        assertThat(textWithAllHidden(topic, group, cluster))
+                .contains("admin set retention.bytes of the cluster to 5");
+    }
+
+    private Optional<String> textWithAllHidden(MetadataRecord... records) {
+        var batch = new MetadataBatch(1, 1, List.of(records), Optional.of(ADMIN));
+        var entry = new MetadataHistoryEntry(8, 1_000, batch, before, before.with(batch.records()));
+        return ChangeDescription.of(entry, new Visibility(_ -> false, _ -> false))
+                .map(ChangeDescription::text);
     }
 }

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.explain.core.Finding.Measure;
 import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.group.core.GroupFixture;
+import dev.weir.broker.security.core.Visibility;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.ConfigResolver.Source;
 import dev.weir.replica.core.LogBounds;
@@ -28,6 +29,7 @@ class GroupFindingsTest {
 
     private final GroupFixture groups = new GroupFixture();
     private final Map<TopicIdPartition, LogBounds> bounds = new HashMap<>();
+    private Visibility visibility = Visibility.ALL;
 
     @BeforeEach
     void createTopic() {
@@ -42,7 +44,13 @@ class GroupFindingsTest {
 
     private List<Finding> findings() {
         return GroupFindings.of(
-                new GroupFacts(groups.snapshot(), groups.image, bounds, RETENTION, groups.time()));
+                new GroupFacts(
+                        groups.snapshot(),
+                        groups.image,
+                        bounds,
+                        RETENTION,
+                        groups.time(),
+                        visibility));
     }
 
     private List<FindingCode> codes() {
@@ -224,5 +232,18 @@ class GroupFindingsTest {
         assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_HEALTHY);
         assertThat(onlyFinding().cause())
                 .endsWith("the lag is unknown in 2 partitions without a committed offset");
+    }
+
+    @Test
+    void hiddenTopicsAreNotDiagnosedWhetherOrNotTheyExist() {
+        long member = groups.join("t");
+        groups.join("missing");
+        setBounds("t", 0, 0, 7);
+        commit(member, 0, 2);
+        assertThat(codes()).contains(FindingCode.GROUP_LAG, FindingCode.GROUP_TOPICS_MISSING);
+
+        visibility = new Visibility(_ -> false, _ -> true);
+
+        assertThat(onlyFinding().cause()).endsWith("no lag (hidden topics were not checked)");
     }
 }

@@ -4,6 +4,7 @@ package dev.weir.broker.health.core;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupSummary;
 import dev.weir.broker.problem.core.NodeProblem;
+import dev.weir.broker.security.core.Visibility;
 import dev.weir.broker.status.OutageStartTracker;
 import dev.weir.broker.status.core.ClusterStatus;
 import dev.weir.broker.status.core.GroupLag.RecordPosition;
@@ -90,6 +91,7 @@ final class ClusterFactsBuilder {
     boolean isControllerActive = true;
     long controllerAheadBy;
     boolean hasKafkaGateway;
+    Visibility visibility = Visibility.ALL;
     OptionalInt partitionLeader = OptionalInt.of(1);
     List<Integer> replicas = IDS;
     List<Integer> added = List.of();
@@ -194,7 +196,8 @@ final class ClusterFactsBuilder {
                 fencedSinceMs,
                 ClusterStatus.of(reports, recordTimes, NOW_MS),
                 trends,
-                hasKafkaGateway);
+                hasKafkaGateway,
+                visibility);
     }
 
     private NodeReport report(int id, ClusterImage image) {

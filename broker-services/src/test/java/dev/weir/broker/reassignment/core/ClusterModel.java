@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.reassignment.core;
 
+import dev.weir.broker.security.core.Visibility;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.common.Endpoint;
@@ -260,6 +261,6 @@ final class ClusterModel {
                         new NodeUsage(disks, replicas.getOrDefault(broker.nodeId(), Map.of())));
             }
         }
-        return new ClusterUsage(image, reports, downForMs);
+        return new ClusterUsage(image, reports, downForMs, Visibility.ALL);
     }
 }

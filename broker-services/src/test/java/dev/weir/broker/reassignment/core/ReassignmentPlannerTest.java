@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.reassignment.core.PlacementPlan.DiskChange;
 import dev.weir.broker.reassignment.core.PlacementPlan.NodeChange;
+import dev.weir.broker.security.core.Visibility;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.record.BrokerMembership;
 
@@ -429,5 +430,26 @@ class ReassignmentPlannerTest {
 
         assertThat(plan.totalBytes()).isZero();
         assertThat(result(cluster, plan)).isEqualTo("123");
+    }
+
+    @Test
+    void decommissionMovesHiddenTopicsWithoutNamingThem() {
+        var cluster = racks("abca").topic("t", GB, "123").topic("secret", GB, "123 231");
+        var all = cluster.leaving(3).usage();
+        var visibility = new Visibility("t"::equals, _ -> true);
+        var usage = new ClusterUsage(all.image(), all.nodes(), all.downForMs(), visibility);
+
+        var plan = ReassignmentPlanner.decommission(usage, 3);
+
+        assertThat(plan.targets())
+                .hasSize(3)
+                .isEqualTo(ReassignmentPlanner.decommission(all, 3).targets());
+        assertThat(plan.visiblePartitions())
+                .extracting(PlacementPlan.PartitionChange::topic)
+                .containsExactly("t");
+        assertThat(plan.warnings())
+                .containsExactly(
+                        "several replicas of t-0 (and 2 hidden partitions) will be in the same"
+                            + " rack");
     }
 }
