@@ -4,6 +4,7 @@ package dev.weir.broker;
 import dev.weir.broker.ShutdownSequence.Component;
 import dev.weir.broker.admin.LocalNodeStorageAdmin;
 import dev.weir.broker.admin.RetentionWarningMonitor;
+import dev.weir.broker.catalog.ServerIdentity;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.LoopbackCheck;
@@ -12,7 +13,6 @@ import dev.weir.broker.controller.IncarnationProbe;
 import dev.weir.broker.dns.PeerDnsPrefetcher;
 import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.grpc.GrpcServer;
-import dev.weir.broker.grpc.ServerInfoProvider;
 import dev.weir.broker.grpc.fetch.RepairFetcher;
 import dev.weir.broker.lifecycle.BrokerLifecycleManager;
 import dev.weir.broker.lifecycle.ControllerRequestRelay;
@@ -268,7 +268,7 @@ public final class BrokerNode implements AutoCloseable {
         shutdown.add(Component.INCARNATION_WATCHER, source.subscribe(incarnationWatcher)::close);
         var internal = internalServices(metadata, services, replication);
         internal.add(identityService(data, metadata));
-        listen(loops, internal, services, source, stallMonitor);
+        listen(loops, internal, services, stallMonitor);
         membership = join(data, retention, metadata, stallMonitor, requests);
         var _ = membership.live().thenRun(this::onReady);
     }
@@ -277,7 +277,6 @@ public final class BrokerNode implements AutoCloseable {
             EventLoops loops,
             List<ServerServiceDefinition> internalServices,
             ServiceWiring clientServices,
-            MetadataSource source,
             StallMonitor stallMonitor) {
         var listeners = new NodeListeners(config, loops, state, metrics);
         shutdown.add(
@@ -287,7 +286,7 @@ public final class BrokerNode implements AutoCloseable {
                 .openMetricsEndpoint(stallMonitor::areEventLoopsStalled)
                 .ifPresent(endpoint -> shutdown.add(Component.METRICS_ENDPOINT, endpoint::close));
         listeners
-                .openConsole(clientServices, source)
+                .openConsole(clientServices)
                 .ifPresent(console -> shutdown.add(Component.CONSOLE, console::close));
         server = listeners.openClientListener(clientServices);
         shutdown.add(Component.LISTENER, server::close);
@@ -405,7 +404,7 @@ public final class BrokerNode implements AutoCloseable {
                         data.clock()::mayExpire);
         shutdown.add(Component.GROUPS, groups::close);
         var identity =
-                new ServerInfoProvider(
+                new ServerIdentity(
                         config.clusterId(),
                         config.nodeId(),
                         BuildInfo.version(),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.HostPort;
@@ -8,10 +9,7 @@ import dev.weir.broker.console.ConsoleServer;
 import dev.weir.broker.console.OriginValidator;
 import dev.weir.broker.grpc.InProcessGrpcServer;
 import dev.weir.broker.limits.NodeReadiness;
-import dev.weir.broker.metadata.MetadataSource;
-import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.client.WeirClient;
 
 import io.grpc.ManagedChannel;
 import io.grpc.ServerServiceDefinition;
@@ -26,13 +24,10 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 
-/// The web console that runs inside a node: its HTTP server, and the in-process gRPC server and
-/// client through which it calls the node's services.
+/// The web console that runs inside a node: its HTTP server, and the in-process gRPC server through
+/// which it calls the node's services.
 record EmbeddedConsole(
-        ConsoleServer server,
-        WeirClient client,
-        ManagedChannel channel,
-        InProcessGrpcServer inProcessServer)
+        ConsoleServer server, ManagedChannel channel, InProcessGrpcServer inProcessServer)
         implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(EmbeddedConsole.class);
@@ -48,7 +43,7 @@ record EmbeddedConsole(
     static Optional<EmbeddedConsole> open(
             BrokerConfig config,
             List<ServerServiceDefinition> services,
-            MetadataSource metadata,
+            MetadataReadService metadata,
             NodeReadiness state) {
         if (!config.get(BrokerConfigKey.CONSOLE_ENABLE)) {
             return Optional.empty();
@@ -57,27 +52,20 @@ record EmbeddedConsole(
         var address = configured == null ? DEFAULT_ADDRESS : configured;
         var inProcessServer = new InProcessGrpcServer(services, RequestContext.Source.CLIENT);
         var channel = inProcessServer.connect();
-        var client =
-                inProcessServer.client(
-                        RequestContext.ofConnection(
-                                Principal.ANONYMOUS,
-                                "console",
-                                null,
-                                RequestContext.Source.CLIENT));
         try {
             var registry = config.find(BrokerConfigKey.SCHEMA_REGISTRY_URL);
             var dependencies =
                     new ConsoleServer.Dependencies(
-                            services, channel, client, metadata, state, registry);
+                            services, channel, inProcessServer::client, metadata, state, registry);
             var server =
                     new ConsoleServer(
                             address.toSocketAddress(),
                             originValidator(config, address),
                             dependencies);
             LOG.info("The console is available at http://{}", address);
-            return Optional.of(new EmbeddedConsole(server, client, channel, inProcessServer));
+            return Optional.of(new EmbeddedConsole(server, channel, inProcessServer));
         } catch (UncheckedIOException e) {
-            client.close();
+
             channel.shutdownNow();
             inProcessServer.close();
             if (configured != null) {
@@ -104,7 +92,7 @@ record EmbeddedConsole(
     @Override
     public void close() {
         server.close();
-        client.close();
+
         channel.shutdownNow();
         inProcessServer.close();
     }

@@ -2,8 +2,9 @@
 package dev.weir.broker;
 
 import dev.weir.broker.admin.AdminServices;
-import dev.weir.broker.admin.QuorumProgressService;
-import dev.weir.broker.admin.ReplicaDiskUsageService;
+import dev.weir.broker.catalog.MetadataReadService;
+import dev.weir.broker.catalog.QuorumProgressService;
+import dev.weir.broker.catalog.ReplicaDiskUsageService;
 import dev.weir.broker.group.GroupMembershipService;
 import dev.weir.broker.group.GroupRouter;
 import dev.weir.broker.group.LocalGroupService;
@@ -30,7 +31,6 @@ import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.produce.ProduceService;
 import dev.weir.broker.reassignment.ReassignmentService;
 import dev.weir.broker.routing.RequestPartitionResolver;
-import dev.weir.broker.security.AccessControl;
 import dev.weir.kafka.KafkaApi;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.common.Endpoint;
@@ -44,18 +44,17 @@ import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.jspecify.annotations.Nullable;
 
-import java.util.ArrayList;
-import java.util.List;
-
 /// Creates the Kafka protocol adapter for a listener, with a handler for each supported Kafka API
 /// that calls the node's services.
 final class KafkaAdapterFactory {
 
     private final ServiceWiring.Dependencies dependencies;
     private final RequestPartitionResolver router;
-    private final AccessControl access;
+
     private final ProduceService produceService;
     private final AdminServices admin;
+    private final MetadataReadService metadata;
+    private final ReplicaDiskUsageService usages;
     private final ReassignmentService reassignments;
     private final QuorumProgressService quorum;
     private final StreamTimer timers;
@@ -64,20 +63,23 @@ final class KafkaAdapterFactory {
     KafkaAdapterFactory(
             ServiceWiring.Dependencies dependencies,
             RequestPartitionResolver router,
-            AccessControl access,
             ProduceService produceService,
             AdminServices admin,
             ReassignmentService reassignments,
+            MetadataReadService metadata,
+            ReplicaDiskUsageService usages,
             QuorumProgressService quorum,
             GroupRouter groups,
             StreamTimer timers) {
         this.groups = groups;
         this.dependencies = dependencies;
         this.router = router;
-        this.access = access;
+
         this.produceService = produceService;
         this.admin = admin;
         this.reassignments = reassignments;
+        this.metadata = metadata;
+        this.usages = usages;
         this.quorum = quorum;
         this.timers = timers;
     }
@@ -108,7 +110,11 @@ final class KafkaAdapterFactory {
     private KafkaClusterView view(@Nullable Endpoint gateway) {
         var identity = dependencies.identity();
         return new KafkaClusterView(
-                identity.nodeId(), identity.clusterId(), dependencies.metadata()::image, gateway);
+                identity.nodeId(),
+                identity.clusterId(),
+                dependencies.metadata()::image,
+                metadata,
+                gateway);
     }
 
     /// Creates the handlers for all APIs.
@@ -117,7 +123,7 @@ final class KafkaAdapterFactory {
     private KafkaHandlerRegistry handlers(KafkaClusterView node) {
         var handlers = new KafkaHandlerRegistry();
         registerDataHandlers(handlers, node);
-        registerAdminHandlers(handlers, node);
+        new AdminHandlerRegistrar(admin, reassignments, node, usages, quorum).register(handlers);
         GroupHandlerRegistrar.register(
                 handlers,
                 new GroupMembershipService(groups, router),
@@ -125,19 +131,6 @@ final class KafkaAdapterFactory {
                 groups.access(),
                 node);
         return handlers;
-    }
-
-    private void registerAdminHandlers(KafkaHandlerRegistry handlers, KafkaClusterView node) {
-        var usages =
-                new ReplicaDiskUsageService(
-                        dependencies.identity().nodeId(),
-                        dependencies.metadata(),
-                        dependencies.partitions(),
-                        access);
-        var directories = new ArrayList<>(List.of(dependencies.config().dataDir()));
-        directories.addAll(dependencies.config().extraDataDirs());
-        new AdminHandlerRegistrar(admin, reassignments, access, node, usages, quorum, directories)
-                .register(handlers);
     }
 
     private void registerDataHandlers(KafkaHandlerRegistry handlers, KafkaClusterView node) {
@@ -176,7 +169,6 @@ final class KafkaAdapterFactory {
                         MetadataRequestData::new,
                         new MetadataHandler(
                                 node,
-                                access,
                                 topicCreator,
                                 new LeaderElectionWaiter(
                                         node, dependencies.peers()::isDisconnected, timers)))

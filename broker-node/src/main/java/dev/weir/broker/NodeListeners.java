@@ -7,7 +7,6 @@ import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.grpc.ParsedRequestLimiter;
 import dev.weir.broker.grpc.ResponseSizeLimiter;
 import dev.weir.broker.limits.NodeReadiness;
-import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metrics.MetricsEndpoint;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.net.EventLoops;
@@ -75,9 +74,9 @@ record NodeListeners(
     }
 
     /// Opens the web console. Returns empty if it is disabled or its default address is in use.
-    Optional<EmbeddedConsole> openConsole(ServiceWiring services, MetadataSource metadata) {
+    Optional<EmbeddedConsole> openConsole(ServiceWiring services) {
         HttpServerDefaults.apply();
-        return EmbeddedConsole.open(config, services.services(), metadata, state);
+        return EmbeddedConsole.open(config, services.services(), services.metadataReads(), state);
     }
 
     /// Opens the Prometheus endpoint. Returns empty if `metrics.address` is not set.

@@ -4,8 +4,13 @@ package dev.weir.broker;
 import dev.weir.broker.admin.AdminServices;
 import dev.weir.broker.admin.EffectiveConfigs;
 import dev.weir.broker.admin.NodeStorageAdmin;
-import dev.weir.broker.admin.QuorumProgressService;
 import dev.weir.broker.admin.RetentionChangeGuard;
+import dev.weir.broker.catalog.MetadataReadService;
+import dev.weir.broker.catalog.NodeInfoService;
+import dev.weir.broker.catalog.QuorumProgressService;
+import dev.weir.broker.catalog.ReplicaDiskUsageService;
+import dev.weir.broker.catalog.ServerIdentity;
+import dev.weir.broker.catalog.wire.MetadataPeers;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.group.GroupAdminService;
 import dev.weir.broker.group.GroupCoordinator;
@@ -13,7 +18,6 @@ import dev.weir.broker.group.GroupRouter;
 import dev.weir.broker.grpc.GrpcReadDependencies;
 import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.grpc.InProcessGrpcServer;
-import dev.weir.broker.grpc.ServerInfoProvider;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.grpc.admin.AdminGrpcDependencies;
 import dev.weir.broker.grpc.admin.AdminGrpcHandler;
@@ -22,11 +26,9 @@ import dev.weir.broker.grpc.admin.ExplainGrpcHandler;
 import dev.weir.broker.grpc.admin.MetadataGrpcHandler;
 import dev.weir.broker.grpc.admin.NodeStorageGrpcHandler;
 import dev.weir.broker.grpc.admin.NodeUsageGrpcHandler;
-import dev.weir.broker.grpc.admin.QuorumStatusClient;
 import dev.weir.broker.grpc.admin.ReassignmentGrpcHandler;
 import dev.weir.broker.grpc.admin.RemoteNodeStorageAdmin;
 import dev.weir.broker.grpc.admin.ReplicaSalvageGrpcHandler;
-import dev.weir.broker.grpc.admin.TopicDescriber;
 import dev.weir.broker.grpc.fetch.FetchGrpcHandler;
 import dev.weir.broker.grpc.group.ConsumeStreamFactory;
 import dev.weir.broker.grpc.group.GroupGrpcHandler;
@@ -100,7 +102,7 @@ public final class ServiceWiring implements AutoCloseable {
 
     /// Larger than the maximum number of watches. Each watch is queued at most once, as is the
     /// partition count notifier.
-    private static final int MAX_WATCH_QUEUE_SIZE = 8 * MetadataGrpcHandler.MAX_WATCHES;
+    private static final int MAX_WATCH_QUEUE_SIZE = 8 * MetadataReadService.MAX_WATCHES;
 
     private final StreamTimer timers = new StreamTimer();
     private final OpenStreamRegistry streams = new OpenStreamRegistry();
@@ -126,6 +128,7 @@ public final class ServiceWiring implements AutoCloseable {
     private final ForwardingResources forwarding;
     private final PartitionCountNotifier partitionCounts;
     private final NodeInfoClient nodeClient;
+    private final MetadataReadService metadataReads;
     private final AdminServices adminServices;
     private final KafkaAdapterFactory kafkaFactory;
     private final NodeMetrics metrics;
@@ -144,7 +147,7 @@ public final class ServiceWiring implements AutoCloseable {
     /// @param problems reported as findings of the cluster's health
     public record Dependencies(
             BrokerConfig config,
-            ServerInfoProvider identity,
+            ServerIdentity identity,
             MetadataSource metadata,
             PeerChannels peers,
             PartitionRegistry partitions,
@@ -227,13 +230,10 @@ public final class ServiceWiring implements AutoCloseable {
         partitionCounts = new PartitionCountNotifier(dependencies.metadata()::image, watchers);
         subscribe(partitionCounts);
 
-        nodeClient =
-                new NodeInfoClient(
-                        forwarding,
-                        dependencies.metadata()::image,
-                        dependencies.identity().clock());
-        nodeClient.start();
-
+        nodeClient = new NodeInfoClient(forwarding);
+        metadataReads =
+                new MetadataReadService(
+                        dependencies.metadata(), access, configs, dependencies.partitions());
         adminServices =
                 AdminServices.of(
                         dependencies.metadata(),
@@ -247,7 +247,10 @@ public final class ServiceWiring implements AutoCloseable {
 
         var fetch = wireFetch();
 
-        wireMetadata();
+        var metadataPeers = new MetadataPeers(peers);
+        var quorum =
+                new QuorumProgressService(dependencies.metadata(), access, metadataPeers::quorum);
+        var usages = wireMetadata(metadataPeers, quorum);
 
         var groups = wireGroups(fetch);
 
@@ -261,14 +264,12 @@ public final class ServiceWiring implements AutoCloseable {
                 new KafkaAdapterFactory(
                         dependencies,
                         resolver,
-                        access,
                         produce,
                         adminServices,
                         reassignments,
-                        new QuorumProgressService(
-                                dependencies.metadata(),
-                                access,
-                                new QuorumStatusClient(nodeClient)),
+                        metadataReads,
+                        usages,
+                        quorum,
                         groups,
                         timers);
     }
@@ -314,12 +315,32 @@ public final class ServiceWiring implements AutoCloseable {
         return fetch;
     }
 
-    private void wireMetadata() {
-        var topics = new TopicDescriber(dependencies.partitions(), access, configs);
+    private ReplicaDiskUsageService wireMetadata(
+            MetadataPeers metadataPeers, QuorumProgressService quorum) {
+        var nodes =
+                new NodeInfoService(dependencies.identity(), metadataReads, metadataPeers::info);
+        nodes.start(timers);
+        var directories = new ArrayList<>(List.of(dependencies.config().dataDir()));
+        directories.addAll(dependencies.config().extraDataDirs());
+        var usages =
+                new ReplicaDiskUsageService(
+                        nodeId,
+                        dependencies.metadata(),
+                        dependencies.partitions(),
+                        access,
+                        metadataPeers::replicas,
+                        directories);
         serveOnBothListeners(
                 new MetadataGrpcHandler(
-                                adminDependencies(), dependencies.identity(), topics, nodeClient)
+                                metadataReads,
+                                nodes,
+                                usages,
+                                quorum,
+                                calls("metadata"),
+                                watchers,
+                                streams)
                         .bindService());
+        return usages;
     }
 
     private AdminGrpcDependencies adminDependencies() {
@@ -372,9 +393,10 @@ public final class ServiceWiring implements AutoCloseable {
                                                 timeoutMs));
         var salvage =
                 new ReplicaSalvageGrpcHandler(adminDependencies(), nodeId, dependencies.peers());
-        var topics = new TopicDescriber(dependencies.partitions(), access, configs);
+
         services.add(
-                new AdminGrpcHandler(adminDependencies(), topics, adminServices, deletions, salvage)
+                new AdminGrpcHandler(
+                                calls("admin"), metadataReads, adminServices, deletions, salvage)
                         .bindService());
         internalServices.add(salvage.bindService());
         internalServices.add(
@@ -480,6 +502,10 @@ public final class ServiceWiring implements AutoCloseable {
                         isInternal),
                 streams,
                 loops);
+    }
+
+    MetadataReadService metadataReads() {
+        return metadataReads;
     }
 
     public Budgets budgets() {

@@ -61,6 +61,7 @@ class PackageDependenciesTest {
                     "fetch: error limits routing security",
                     "admin: config error limits metadata metrics problem routing security",
                     "group: coordinator error limits metadata routing security",
+                    "catalog: admin coordinator error group limits metadata net security GRPC",
                     "resend: error fetch",
                     "explain: coordinator group",
                     "status: admin error explain group limits metadata metrics problem routing"
@@ -68,12 +69,12 @@ class PackageDependenciesTest {
                     "health: admin explain group metadata problem security status",
                     "reassignment: admin error explain metadata security status",
                     // Protocol adapters.
-                    "grpc: admin config coordinator error explain fetch group health limits"
+                    "grpc: admin catalog config coordinator error explain fetch group health limits"
                             + " metadata metrics net problem produce reassignment routing security"
                             + " status GRPC",
-                    "console: error fetch limits metadata net resend security GRPC",
-                    "kafka: admin config coordinator dns error explain fetch group limits metadata"
-                            + " metrics net produce reassignment routing security");
+                    "console: catalog error fetch limits metadata net resend security GRPC",
+                    "kafka: admin catalog config coordinator dns error explain fetch group limits"
+                            + " metadata metrics net produce reassignment routing security");
 
     private static Map<String, Set<String>> rows(String... rows) {
         return Arrays.stream(rows)

@@ -3,11 +3,13 @@ package dev.weir.broker.console;
 
 import com.sun.net.httpserver.HttpExchange;
 
+import dev.weir.broker.catalog.MetadataView;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.net.ApiErrorMapper;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.client.ClientException;
-import dev.weir.metadata.image.ClusterImage;
+import dev.weir.client.WeirClient;
 
 import org.jspecify.annotations.Nullable;
 
@@ -39,11 +41,14 @@ final class ConsoleEventStream {
 
     private final ConsoleServer.Dependencies dependencies;
     private final HttpExchange exchange;
+    private final RequestContext caller;
     private final QueryParameters query;
     private final String lastEventId;
     private final ServerSentEventWriter events;
 
-    ConsoleEventStream(ConsoleServer.Dependencies dependencies, HttpExchange exchange) {
+    ConsoleEventStream(
+            ConsoleServer.Dependencies dependencies, HttpExchange exchange, RequestContext caller) {
+        this.caller = caller;
         this.dependencies = dependencies;
         this.exchange = exchange;
         this.query = QueryParameters.of(exchange.getRequestURI());
@@ -57,7 +62,9 @@ final class ConsoleEventStream {
     ///
     /// @throws IOException if the browser has disconnected
     void run() throws IOException {
-        try (var tail = openTail()) {
+        var topic = query.get("topic");
+        try (var client = topic.isEmpty() ? null : dependencies.clients().apply(caller);
+                var tail = client == null ? null : openTail(client, topic)) {
             events.start();
             streamEvents(tail);
         } catch (ApiException e) {
@@ -79,36 +86,33 @@ final class ConsoleEventStream {
         }
     }
 
-    private @Nullable TopicTail openTail() {
-        var topic = query.get("topic");
-        return topic.isEmpty()
-                ? null
-                : TopicTail.open(
-                        dependencies.client(),
-                        new TopicTail.Request(topic, query.get("partition"), query.get("filter")),
-                        lastEventId.contains("/")
-                                ? lastEventId.substring(lastEventId.indexOf('/') + 1)
-                                : "",
-                        partition -> hasLeader(topic, partition));
+    private TopicTail openTail(WeirClient client, String topic) {
+        return TopicTail.open(
+                client,
+                new TopicTail.Request(topic, query.get("partition"), query.get("filter")),
+                lastEventId.contains("/")
+                        ? lastEventId.substring(lastEventId.indexOf('/') + 1)
+                        : "",
+                partition -> hasLeader(topic, partition));
+    }
+
+    private MetadataView view() {
+        return dependencies.metadata().view(caller);
     }
 
     private boolean hasLeader(String topic, int partition) {
-        return dependencies
-                .metadata()
-                .image()
-                .topics()
-                .topic(topic)
-                .filter(image -> partition < image.partitions().size())
-                .map(image -> image.partitions().get(partition).leader().isPresent())
+        return view().findTopic(topic)
+                .flatMap(found -> found.partition(partition))
+                .map(state -> state.leader().isPresent())
                 .orElse(true);
     }
 
     private void streamEvents(@Nullable TopicTail tail) throws IOException, InterruptedException {
         long sentOffset = initialOffset();
         events.send("begin", eventId(sentOffset, tail), "{}");
-        CompletableFuture<ClusterImage> next = null;
+        CompletableFuture<?> next = null;
         while (dependencies.state().stage() != NodeReadiness.Stage.STOPPING) {
-            long offset = dependencies.metadata().image().offset();
+            long offset = view().offset();
             if (offset != sentOffset) {
                 sentOffset = offset;
                 events.send("change", eventId(sentOffset, tail), "{\"offset\":\"" + offset + "\"}");
@@ -120,11 +124,7 @@ final class ConsoleEventStream {
                 }
             } else {
                 if (next == null || next.isDone()) {
-                    next =
-                            dependencies
-                                    .metadata()
-                                    .imageAtLeast(sentOffset + 1)
-                                    .toCompletableFuture();
+                    next = dependencies.metadata().changeAfter(sentOffset);
                 }
                 await(next);
                 Thread.sleep(COALESCE_MS);
@@ -135,7 +135,7 @@ final class ConsoleEventStream {
 
     /// Waits for the next image, up to the keep-alive interval. The caller reuses the future after
     /// a timeout, because each one stays in the metadata source's list of waiters.
-    private static void await(CompletableFuture<ClusterImage> next) throws InterruptedException {
+    private static void await(CompletableFuture<?> next) throws InterruptedException {
         try {
             next.get(KEEP_ALIVE_MS, TimeUnit.MILLISECONDS);
         } catch (TimeoutException | ExecutionException ignored) {
@@ -149,7 +149,7 @@ final class ConsoleEventStream {
         try {
             return Long.parseLong(lastEventId.replaceFirst("/.*", ""));
         } catch (NumberFormatException ignored) {
-            return dependencies.metadata().image().offset();
+            return view().offset();
         }
     }
 

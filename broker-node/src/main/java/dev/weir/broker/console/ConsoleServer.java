@@ -5,12 +5,11 @@ import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 
+import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.limits.NodeReadiness;
-import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.net.ContextHeader;
-import dev.weir.broker.resend.RecordResender;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.client.WeirClient;
@@ -33,6 +32,7 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /// The HTTP server of the web console. It serves the static pages, the gRPC API as JSON, and
@@ -75,21 +75,21 @@ public final class ConsoleServer implements AutoCloseable {
     private final StaticFileHandler staticFiles = new StaticFileHandler();
     private final JsonGrpcBridge bridge;
     private final SchemaRegistryClient schemas;
-    private final RecordResender resender;
+    private final ResendHandler resender;
 
     /// The node components that the console uses.
     ///
     /// @param services the services to expose as JSON
     /// @param channel an in-process channel to those services
-    /// @param client tails and resends records
+    /// @param clients creates an in-process client that tails or resends records for one caller
     /// @param metadata the source of change notifications
     /// @param state determines whether calls are accepted
     /// @param schemaRegistry the schema registry's URL, or null if there is none
     public record Dependencies(
             List<ServerServiceDefinition> services,
             Channel channel,
-            WeirClient client,
-            MetadataSource metadata,
+            Function<RequestContext, WeirClient> clients,
+            MetadataReadService metadata,
             NodeReadiness state,
             @Nullable Secret<URI> schemaRegistry) {}
 
@@ -107,7 +107,7 @@ public final class ConsoleServer implements AutoCloseable {
                         dependencies.schemaRegistry == null
                                 ? null
                                 : dependencies.schemaRegistry.reveal());
-        this.resender = new RecordResender(dependencies.client);
+        this.resender = new ResendHandler(dependencies.clients);
         try {
             server = HttpServer.create(address, BACKLOG);
         } catch (IOException e) {
@@ -198,18 +198,20 @@ public final class ConsoleServer implements AutoCloseable {
             return;
         }
         if (method.equals("resend")) {
-            calls.serve(exchange, body -> ResendHandler.handle(resender, body));
+            calls.serve(exchange, body -> resender.handle(caller(exchange), body));
             return;
         }
-        var callerHeaders =
-                ContextHeader.interceptor(
-                        RequestContext.ofConnection(
-                                Principal.ANONYMOUS,
-                                PROTOCOL,
-                                exchange.getRemoteAddress(),
-                                RequestContext.Source.CLIENT));
+        var callerHeaders = ContextHeader.interceptor(caller(exchange));
         var channel = ClientInterceptors.intercept(dependencies.channel, callerHeaders);
         calls.serve(exchange, body -> bridge.call(method, body, channel));
+    }
+
+    private static RequestContext caller(HttpExchange exchange) {
+        return RequestContext.ofConnection(
+                Principal.ANONYMOUS,
+                PROTOCOL,
+                exchange.getRemoteAddress(),
+                RequestContext.Source.CLIENT);
     }
 
     private void streamEvents(HttpExchange exchange) throws IOException {
@@ -223,7 +225,7 @@ public final class ConsoleServer implements AutoCloseable {
             return;
         }
         try {
-            new ConsoleEventStream(dependencies, exchange).run();
+            new ConsoleEventStream(dependencies, exchange, caller(exchange)).run();
         } finally {
             streams.release();
         }

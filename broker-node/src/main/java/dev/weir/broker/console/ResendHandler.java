@@ -11,7 +11,13 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.fetch.RecordSearchFilter;
 import dev.weir.broker.resend.RecordResender;
 import dev.weir.broker.resend.ResendResult;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.client.TopicPartition;
+import dev.weir.client.WeirClient;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.function.Function;
 
 /// Handles the console's `POST /resend` request, which copies matching records to another topic.
 /// Each request runs one step of a [RecordResender].
@@ -23,13 +29,61 @@ final class ResendHandler {
     /// Far above any valid request; it keeps the parsed JSON tree small.
     private static final int MAX_BODY_LENGTH = 32 << 10;
 
-    private ResendHandler() {}
+    private final Function<RequestContext, WeirClient> clients;
 
-    static ConsoleResponse handle(RecordResender resender, String body) {
+    /// The session of the latest step, which its caller's next step reuses to keep the producer id.
+    private @Nullable Session idle;
+
+    private boolean isClosed;
+
+    /// A resender that acts for one principal at one host.
+    private record Session(RequestContext caller, WeirClient client, RecordResender resender) {
+        void close() {
+            resender.close();
+            client.close();
+        }
+    }
+
+    ResendHandler(Function<RequestContext, WeirClient> clients) {
+        this.clients = clients;
+    }
+
+    /// Runs one step on behalf of the caller. Thread-safe.
+    ConsoleResponse handle(RequestContext caller, String body) {
+        var session = take(caller);
         try {
-            return ConsoleResponse.json(json(resender.step(request(body))).toString());
+            return ConsoleResponse.json(json(session.resender().step(request(body))).toString());
         } catch (ApiException e) {
             return ConsoleResponse.of(e.error());
+        } finally {
+            keep(session);
+        }
+    }
+
+    private synchronized Session take(RequestContext caller) {
+        var session = idle;
+        if (session != null
+                && session.caller().principal().equals(caller.principal())
+                && session.caller().host().equals(caller.host())) {
+            idle = null;
+            return session;
+        }
+        var client = clients.apply(caller);
+        return new Session(caller, client, new RecordResender(client));
+    }
+
+    private synchronized void keep(Session session) {
+        var evicted = isClosed ? session : idle;
+        idle = isClosed ? null : session;
+        if (evicted != null) {
+            evicted.close();
+        }
+    }
+
+    synchronized void close() {
+        isClosed = true;
+        if (idle != null) {
+            keep(idle);
         }
     }
 

@@ -35,6 +35,14 @@ public record UnaryCallExecutor(String api, Executor pool, RequestResources reso
         }
     }
 
+    /// Like [#execute(StreamObserver, Function)], with a separate step that encodes the result.
+    public <A, T> void execute(
+            StreamObserver<T> responseObserver,
+            Function<RequestContext, CompletionStage<A>> handler,
+            Function<A, T> encoder) {
+        execute(responseObserver, caller -> handler.apply(caller).thenApply(encoder));
+    }
+
     private <T> void invoke(
             StreamObserver<T> responseObserver,
             RequestContext caller,

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import dev.weir.broker.catalog.BrokerMetadata;
+import dev.weir.broker.catalog.MetadataReadService;
+import dev.weir.broker.catalog.MetadataView;
 import dev.weir.metadata.common.Endpoint;
-import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.PartitionState;
@@ -12,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -29,10 +32,18 @@ public final class KafkaClusterView {
     private final int nodeId;
     private final String clusterId;
     private final Supplier<ClusterImage> image;
+    private final MetadataReadService metadata;
     private final @Nullable Endpoint gateway;
 
     /// An advertised broker.
-    public record Broker(int id, Endpoint endpoint, Optional<String> rack) {}
+    public record Broker(int id, Endpoint endpoint, Optional<String> rack) {
+
+        /// Returns a node as it is advertised without a gateway.
+        public static Broker of(BrokerMetadata node) {
+            var registration = node.registration();
+            return new Broker(node.nodeId(), registration.clientEndpoint(), registration.rack());
+        }
+    }
 
     /// The advertised state of a partition.
     ///
@@ -51,12 +62,21 @@ public final class KafkaClusterView {
     /// @param gateway the single address through which clients reach all nodes; null if they
     ///   connect to each node directly
     public KafkaClusterView(
-            int nodeId, UUID clusterId, Supplier<ClusterImage> image, @Nullable Endpoint gateway) {
+            int nodeId,
+            UUID clusterId,
+            Supplier<ClusterImage> image,
+            MetadataReadService metadata,
+            @Nullable Endpoint gateway) {
         this.nodeId = nodeId;
         this.gateway = gateway;
         // Kafka's text form of an id: 22 Base64 characters.
         this.clusterId = KafkaUuids.toKafka(clusterId).toString();
         this.image = image;
+        this.metadata = metadata;
+    }
+
+    public MetadataReadService metadata() {
+        return metadata;
     }
 
     public int nodeId() {
@@ -103,10 +123,7 @@ public final class KafkaClusterView {
         if (gateway != null) {
             return List.of(new Broker(GATEWAY_ID, gateway, Optional.empty()));
         }
-        return liveBrokers().stream()
-                .map(BrokerState::registration)
-                .map(node -> new Broker(node.nodeId(), node.clientEndpoint(), node.rack()))
-                .toList();
+        return liveBrokers().stream().map(Broker::of).toList();
     }
 
     public ClusterImage image() {
@@ -116,29 +133,34 @@ public final class KafkaClusterView {
     /// Returns the broker id that is advertised as the controller. Any node accepts controller
     /// requests, so it is this node, unless it is decommissioned and hence missing from [#brokers].
     public int controllerId() {
-        var brokers = image().brokers();
+        var self = metadata.brokers().get(nodeId);
+        boolean isListed = self != null && self.membership() != BrokerMembership.DECOMMISSIONED;
         return advertisedId(
-                brokers.membership(nodeId) == BrokerMembership.DECOMMISSIONED
-                        ? brokers.serving().stream()
-                                .map(BrokerState::nodeId)
+                isListed
+                        ? nodeId
+                        : liveBrokers().stream()
+                                .map(BrokerMetadata::nodeId)
                                 .findFirst()
-                                .orElse(nodeId)
-                        : nodeId);
+                                .orElse(nodeId));
     }
 
     /// Returns the brokers that are neither fenced nor decommissioned, ordered by id.
-    public List<BrokerState> liveBrokers() {
-        return image().brokers().serving();
+    public List<BrokerMetadata> liveBrokers() {
+        return metadata.brokers().values().stream().filter(BrokerMetadata::isServing).toList();
     }
 
-    public boolean isLive(int broker) {
-        return image().brokers().broker(broker).filter(found -> !found.isFenced()).isPresent();
+    /// Returns the ids of the brokers that are not fenced.
+    public static Set<Integer> unfenced(MetadataView view) {
+        var brokers = view.brokers();
+        brokers.values().removeIf(BrokerMetadata::isFenced);
+        return brokers.keySet();
     }
 
-    public Partition partition(PartitionState state) {
+    /// @param unfenced see [#unfenced]
+    public Partition partition(PartitionState state, Set<Integer> unfenced) {
         // A leader that is missing from the broker list would make clients refresh their metadata
         // in a loop.
-        var leader = state.leader().stream().filter(this::isLive).findFirst();
+        var leader = state.leader().stream().filter(unfenced::contains).findFirst();
         var replicas = replicas(state);
         return new Partition(
                 leader.isPresent() ? Errors.NONE : Errors.LEADER_NOT_AVAILABLE,
@@ -149,6 +171,8 @@ public final class KafkaClusterView {
                 // In gateway mode, the single broker is never offline.
                 isGateway()
                         ? List.of()
-                        : replicas.stream().filter(replica -> !isLive(replica)).toList());
+                        : replicas.stream()
+                                .filter(replica -> !unfenced.contains(replica))
+                                .toList());
     }
 }

@@ -24,24 +24,15 @@ public record LeaderHintResolver(KafkaClusterView node, PartitionRegistry partit
         if (node.isGateway()) {
             return Optional.empty();
         }
-        var image = node.image();
-        return image.topics()
-                .topic(topic.topicId())
-                .filter(found -> partition >= 0 && partition < found.partitions().size())
-                .map(found -> found.partitions().get(partition))
-                .filter(state -> state.leader().isPresent())
-                .flatMap(
-                        state ->
-                                image.brokers()
-                                        .broker(state.leader().getAsInt())
-                                        .map(
-                                                broker ->
-                                                        new Leader(
-                                                                broker.nodeId(),
-                                                                state.leaderEpoch(),
-                                                                broker.registration()
-                                                                        .clientEndpoint(),
-                                                                broker.registration().rack())));
+        var state = node.metadata().partition(topic, partition).orElse(null);
+        var leader =
+                state == null ? null : node.metadata().brokers().get(state.leader().orElse(-1));
+        if (state == null || leader == null) {
+            return Optional.empty();
+        }
+        var broker = KafkaClusterView.Broker.of(leader);
+        return Optional.of(
+                new Leader(broker.id(), state.leaderEpoch(), broker.endpoint(), broker.rack()));
     }
 
     /// Returns the log start offset of the local replica, or -1 if this node has none.

@@ -33,6 +33,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -79,7 +80,7 @@ class AdminServicesTest {
 
         appliedOffsets.advance(COMMITTED_AT);
         assertThat(created.join().metadataOffset()).isEqualTo(COMMITTED_AT);
-        assertThat(created.join().result().name()).isEqualTo("t");
+        assertThat(created.join().topic().name()).isEqualTo("t");
     }
 
     @Test
@@ -102,14 +103,24 @@ class AdminServicesTest {
                 .isEqualTo(ErrorReason.ACL_DENIED);
         assertThat(rejectionReason(() -> services.topics().delete(internal, caller)))
                 .isEqualTo(ErrorReason.ACL_DENIED);
-        assertThat(rejectionReason(() -> services.configs().describe(new Scope.Broker(9), caller)))
+        assertThat(
+                        rejectionReason(
+                                () ->
+                                        services.configs()
+                                                .alter(
+                                                        new Scope.Broker(9),
+                                                        new TreeMap<>(),
+                                                        false,
+                                                        caller)))
                 .isEqualTo(ErrorReason.UNKNOWN_BROKER);
         assertThat(
                         rejectionReason(
                                 () ->
                                         services.cluster()
                                                 .electLeaders(
-                                                        List.of(), ElectionKind.UNCLEAN, caller)))
+                                                        Optional.empty(),
+                                                        ElectionKind.UNCLEAN,
+                                                        caller)))
                 .isEqualTo(ErrorReason.INVALID_REQUEST);
         assertThat(submitted).isEmpty();
     }

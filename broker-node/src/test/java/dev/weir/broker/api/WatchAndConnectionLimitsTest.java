@@ -15,8 +15,8 @@ import dev.weir.api.v1.TopicRef;
 import dev.weir.api.v1.WatchMetadataRequest;
 import dev.weir.api.v1.WatchMetadataResponse;
 import dev.weir.broker.TestNode;
+import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.grpc.admin.MetadataGrpcHandler;
 
 import io.grpc.Channel;
 import io.grpc.netty.NettyChannelBuilder;
@@ -64,10 +64,10 @@ class WatchAndConnectionLimitsTest {
         var settings =
                 Map.of(
                         "connection.calls.max",
-                        String.valueOf(MetadataGrpcHandler.MAX_WATCHES + 10));
+                        String.valueOf(MetadataReadService.MAX_WATCHES + 10));
         try (var node = TestNode.start(directory, settings)) {
             var watches = new ArrayList<RecordedStream<?, WatchMetadataResponse>>();
-            for (int i = 0; i < MetadataGrpcHandler.MAX_WATCHES; i++) {
+            for (int i = 0; i < MetadataReadService.MAX_WATCHES; i++) {
                 watches.add(watch(node.channel(), true));
             }
             watches.forEach(watch -> assertThat(watch.next().hasSnapshot()).isTrue());

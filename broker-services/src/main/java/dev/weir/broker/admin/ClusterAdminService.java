@@ -21,7 +21,12 @@ import dev.weir.metadata.controller.core.FeatureGate;
 import dev.weir.metadata.record.QuorumVoter;
 
 import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -121,13 +126,20 @@ public final class ClusterAdminService {
                 new ControllerCommand.FinalizeUpgrade(level, validateOnly), Done.class, caller);
     }
 
+    /// The outcome of leader elections.
+    ///
+    /// @param partitions the partitions whose leader changed, by topic name; omits the topics that
+    ///   the caller may not describe
+    public record Elected(SortedMap<String, SortedSet<Integer>> partitions, long metadataOffset) {}
+
     /// Triggers leader elections.
     ///
-    /// @param requested the partitions, or empty for all partitions, which is not allowed for an
-    ///   unclean election
-    /// @return the partitions whose leader changed
-    public CompletionStage<CommittedCommandResult<LeadersElected>> electLeaders(
-            Collection<RequestedPartition> requested, ElectionKind kind, RequestContext caller) {
+    /// @param requested the partitions, or an empty optional for all partitions, which is not
+    ///   allowed for an unclean election
+    public CompletionStage<Elected> electLeaders(
+            Optional<List<RequestedPartition>> requested,
+            ElectionKind kind,
+            RequestContext caller) {
         access.requireCluster(caller, Operation.ALTER);
         if (requested.isEmpty() && kind == ElectionKind.UNCLEAN) {
             throw new ApiException(
@@ -137,7 +149,13 @@ public final class ClusterAdminService {
                                     + " records"));
         }
         var partitions =
-                requested.isEmpty() ? allPartitions() : resolvePartitions(requested, caller);
+                requested
+                        .map(keys -> resolvePartitions(keys, caller))
+                        .orElseGet(this::allPartitions);
+        if (partitions.isEmpty()) {
+            return CompletableFuture.completedStage(
+                    new Elected(new TreeMap<>(), metadata.image().offset()));
+        }
         return elect(partitions, kind, new TreeSet<>(), 0, caller);
     }
 
@@ -164,7 +182,7 @@ public final class ClusterAdminService {
 
     /// Repeats the command until it changes nothing, because a metadata batch holds a limited
     /// number of elections.
-    private CompletionStage<CommittedCommandResult<LeadersElected>> elect(
+    private CompletionStage<Elected> elect(
             SortedSet<TopicIdPartition> partitions,
             ElectionKind kind,
             SortedSet<TopicIdPartition> elected,
@@ -183,10 +201,22 @@ public final class ClusterAdminService {
                                 return elect(partitions, kind, elected, round + 1, caller);
                             }
                             return CompletableFuture.completedStage(
-                                    new CommittedCommandResult<>(
-                                            new LeadersElected(elected),
-                                            committed.metadataOffset()));
+                                    new Elected(
+                                            visible(elected, caller), committed.metadataOffset()));
                         });
+    }
+
+    private SortedMap<String, SortedSet<Integer>> visible(
+            Set<TopicIdPartition> partitions, RequestContext caller) {
+        var topics = metadata.image().topics();
+        var byName = new TreeMap<String, SortedSet<Integer>>();
+        for (var id : partitions) {
+            topics.topic(id.topicId())
+                    .map(topic -> byName.computeIfAbsent(topic.name(), _ -> new TreeSet<>()))
+                    .ifPresent(numbers -> numbers.add(id.partition()));
+        }
+        byName.keySet().removeIf(name -> !access.mayDescribeTopic(caller, name));
+        return byName;
     }
 
     private static void requireNodeId(int nodeId) {

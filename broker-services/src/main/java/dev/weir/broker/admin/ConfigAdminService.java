@@ -21,8 +21,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletionStage;
 
-/// Describes and alters the configuration of the cluster, brokers, topics and consumer groups.
-/// Stateless.
+/// Alters the configuration of the cluster, brokers, topics and consumer groups. Stateless.
 ///
 /// A rejected request throws, or fails its stage with, an [ApiException].
 public final class ConfigAdminService {
@@ -57,37 +56,6 @@ public final class ConfigAdminService {
         record Group(String name) implements Scope {}
     }
 
-    /// The effective configuration of a resource.
-    ///
-    /// @param metadataOffset the offset of the metadata image that it was read from
-    public record ConfigDescription(List<EffectiveConfigValue> values, long metadataOffset) {}
-
-    /// Returns the effective configuration of a resource from this node's metadata image.
-    public ConfigDescription describe(Scope scope, RequestContext caller) {
-        var image = metadata.image();
-        var values =
-                switch (scope) {
-                    case Scope.Cluster() -> {
-                        access.requireCluster(caller, Operation.DESCRIBE);
-                        yield configs.ofCluster(image);
-                    }
-                    case Scope.Broker(int nodeId) -> {
-                        access.requireCluster(caller, Operation.DESCRIBE);
-                        requireBroker(image, nodeId);
-                        yield configs.ofBroker(image, nodeId);
-                    }
-                    case Scope.Group(var name) -> {
-                        requireGroup(name, caller, Operation.DESCRIBE);
-                        yield configs.ofGroup(image, name);
-                    }
-                    case Scope.Topic(var key) ->
-                            configs.ofTopic(
-                                    image,
-                                    access.resolveTopic(image, key, caller, Operation.DESCRIBE));
-                };
-        return new ConfigDescription(values, image.offset());
-    }
-
     /// Returns the effective configuration that a topic created now would have. There is no
     /// authorization check, because any caller that may create the topic may see it.
     ///
@@ -114,33 +82,38 @@ public final class ConfigAdminService {
     }
 
     ConfigScope resolveScope(Scope scope, RequestContext caller) {
-        var image = metadata.image();
+        return resolve(metadata.image(), access, scope, caller, Operation.ALTER);
+    }
+
+    /// Authorizes `operation` on a resource, and checks that a topic or broker exists.
+    public static ConfigScope resolve(
+            ClusterImage image,
+            AccessControl access,
+            Scope scope,
+            RequestContext caller,
+            Operation operation) {
         return switch (scope) {
             case Scope.Cluster() -> {
-                access.requireCluster(caller, Operation.ALTER);
+                access.requireCluster(caller, operation);
                 yield new ConfigScope.Cluster();
             }
             case Scope.Broker(int nodeId) -> {
-                access.requireCluster(caller, Operation.ALTER);
+                access.requireCluster(caller, operation);
                 requireBroker(image, nodeId);
                 yield new ConfigScope.Broker(nodeId);
             }
             case Scope.Group(var name) -> {
-                requireGroup(name, caller, Operation.ALTER);
+                var problem = GroupIdValidator.validate(name);
+                if (problem.isPresent()) {
+                    throw new ApiException(ApiError.badField("group", problem.get()));
+                }
+                access.requireGroup(caller, operation, name);
                 yield new ConfigScope.Group(name);
             }
             case Scope.Topic(var key) ->
                     new ConfigScope.Topic(
-                            access.resolveTopic(image, key, caller, Operation.ALTER).topicId());
+                            access.resolveTopic(image, key, caller, operation).topicId());
         };
-    }
-
-    private void requireGroup(String name, RequestContext caller, Operation operation) {
-        var problem = GroupIdValidator.validate(name);
-        if (problem.isPresent()) {
-            throw new ApiException(ApiError.badField("group", problem.get()));
-        }
-        access.requireGroup(caller, operation, name);
     }
 
     static void requireBroker(ClusterImage image, int nodeId) {

@@ -3,6 +3,7 @@ package dev.weir.broker.admin;
 
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.metadata.TopicMetadata;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.config.ConfigKey;
 import dev.weir.metadata.config.ConfigKey.Level;
@@ -32,15 +33,21 @@ import java.util.function.Function;
 /// @param config this node's static configuration
 public record EffectiveConfigs(BrokerConfig config) {
 
+    /// Returns the configuration of a resource that exists in `image`.
+    public List<EffectiveConfigValue> of(ClusterImage image, ConfigScope scope) {
+        return switch (scope) {
+            case ConfigScope.Cluster() -> ofCluster(image);
+            case ConfigScope.Broker(int nodeId) -> ofBroker(image, nodeId);
+            case ConfigScope.Group(var name) -> ofGroup(image, name);
+            case ConfigScope.Topic(var id) ->
+                    ofTopic(image, image.topics().topic(id).orElseThrow());
+        };
+    }
+
     /// Returns every key that applies to a topic, followed by the Kafka keys that are stored for it
     /// but ignored.
     public List<EffectiveConfigValue> ofTopic(ClusterImage image, TopicImage topic) {
-        int replicationFactor =
-                topic.partitions().isEmpty()
-                        ? 1
-                        : topic.partitions().getFirst().replicationFactor();
-        var resolver = resolver(image);
-        return ofTopic(resolver, topic.topicId(), replicationFactor);
+        return ofTopic(image, topic.topicId(), TopicMetadata.of(topic).replicationFactor());
     }
 
     /// Returns the topic's `max.message.bytes`.
@@ -50,8 +57,10 @@ public record EffectiveConfigs(BrokerConfig config) {
                 resolver(image).forTopic(ConfigKeys.MAX_MESSAGE_BYTES, topicId, 1).number());
     }
 
-    private static List<EffectiveConfigValue> ofTopic(
-            ConfigResolver resolver, UUID topicId, int replicationFactor) {
+    /// Like [#ofTopic(ClusterImage, TopicImage)], for a topic that need not be in `image`.
+    public List<EffectiveConfigValue> ofTopic(
+            ClusterImage image, UUID topicId, int replicationFactor) {
+        var resolver = resolver(image);
         var values = values(Level.TOPIC, key -> resolver.forTopic(key, topicId, replicationFactor));
         values.replaceAll(value -> withNumericDefault(value, replicationFactor));
         resolver.configs()
@@ -93,7 +102,7 @@ public record EffectiveConfigs(BrokerConfig config) {
         var scope = new ConfigScope.Topic(topicId);
         var updatedConfigs =
                 new ConfigsImage(image.configs().byScope().plus(scope, TreePMap.from(overrides)));
-        return ofTopic(resolver(image.withConfigs(updatedConfigs)), topicId, replicationFactor);
+        return ofTopic(image.withConfigs(updatedConfigs), topicId, replicationFactor);
     }
 
     /// Returns this node's `num.partitions`.

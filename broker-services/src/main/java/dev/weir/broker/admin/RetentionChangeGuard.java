@@ -66,7 +66,7 @@ public final class RetentionChangeGuard {
 
     /// Calls [TopicAdminService#alter]. Fails with `DELETION_NOT_CONFIRMED` if the plan is not
     /// empty, unless `allowsDeletion` is set or the change is validate-only.
-    public CompletionStage<PlannedChange<TopicAdminService.AlterResult>> alterTopic(
+    public CompletionStage<PlannedChange<TopicAdminService.TopicChange>> alterTopic(
             RequestedTopic key,
             TopicAdminService.AlterRequest change,
             boolean allowsDeletion,

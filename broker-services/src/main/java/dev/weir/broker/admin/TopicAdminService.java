@@ -5,6 +5,7 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.TopicErrors;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.broker.metadata.TopicMetadata;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
@@ -76,8 +77,7 @@ public final class TopicAdminService {
         }
     }
 
-    public CompletionStage<CommittedCommandResult<TopicCreatedOrAltered>> create(
-            NewTopic request, RequestContext caller) {
+    public CompletionStage<TopicChange> create(NewTopic request, RequestContext caller) {
         access.requireTopic(caller, Operation.CREATE, request.name);
         TopicErrors.requireName(request.name);
         var assignment = request.replicaAssignment;
@@ -97,7 +97,19 @@ public final class TopicAdminService {
                         request.validateOnly,
                         false,
                         assignment);
-        return submitter.submit(command, TopicCreatedOrAltered.class, caller);
+        return submitter
+                .submit(command, TopicCreatedOrAltered.class, caller)
+                .thenApply(
+                        committed -> {
+                            var created = committed.result();
+                            var decided =
+                                    new TopicMetadata(
+                                            created.topicId(),
+                                            created.name(),
+                                            created.partitions());
+                            return new TopicChange(
+                                    latest(decided), List.of(), committed.metadataOffset());
+                        });
     }
 
     public CompletionStage<CommittedCommandResult<TopicRemoved>> delete(
@@ -120,13 +132,14 @@ public final class TopicAdminService {
             boolean validateOnly,
             List<List<Integer>> replicaAssignment) {}
 
-    /// The result of altering a topic.
+    /// The result of creating or altering a topic.
     ///
-    /// @param topic the topic in this node's latest metadata image
+    /// @param topic its latest state on this node; for a validate-only creation, the state that it
+    ///   would have
     /// @param warnings side effects of the change, one sentence each
-    public record AlterResult(TopicImage topic, List<String> warnings, long metadataOffset) {}
+    public record TopicChange(TopicMetadata topic, List<String> warnings, long metadataOffset) {}
 
-    public CompletionStage<AlterResult> alter(
+    public CompletionStage<TopicChange> alter(
             RequestedTopic key, AlterRequest request, RequestContext caller) {
         var topic = access.resolveTopic(metadata.image(), key, caller, Operation.ALTER);
         int partitions = request.partitions.orElse(0);
@@ -151,12 +164,18 @@ public final class TopicAdminService {
                 .submit(command, TopicCreatedOrAltered.class, caller)
                 .thenApply(
                         committed ->
-                                new AlterResult(
-                                        latestImage(topic), warnings, committed.metadataOffset()));
+                                new TopicChange(
+                                        latest(TopicMetadata.of(topic)),
+                                        warnings,
+                                        committed.metadataOffset()));
     }
 
-    private TopicImage latestImage(TopicImage before) {
-        return metadata.image().topics().topic(before.topicId()).orElse(before);
+    private TopicMetadata latest(TopicMetadata known) {
+        return metadata.image()
+                .topics()
+                .topic(known.topicId())
+                .map(TopicMetadata::of)
+                .orElse(known);
     }
 
     private static ControllerCommand.TopicRef byId(TopicImage topic) {

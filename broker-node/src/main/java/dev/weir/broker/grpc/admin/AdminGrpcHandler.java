@@ -24,7 +24,6 @@ import dev.weir.api.v1.DescribeConfigsRequest;
 import dev.weir.api.v1.DescribeConfigsResponse;
 import dev.weir.api.v1.ElectLeadersRequest;
 import dev.weir.api.v1.ElectLeadersResponse;
-import dev.weir.api.v1.ElectedPartition;
 import dev.weir.api.v1.ElectionType;
 import dev.weir.api.v1.FinalizeUpgradeRequest;
 import dev.weir.api.v1.FinalizeUpgradeResponse;
@@ -42,12 +41,14 @@ import dev.weir.api.v1.SalvagePartitionResponse;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.TopicDescription;
 import dev.weir.broker.admin.AdminServices;
+import dev.weir.broker.admin.ClusterAdminService;
 import dev.weir.broker.admin.CommittedCommandResult;
 import dev.weir.broker.admin.ConfigAdminService.Scope;
 import dev.weir.broker.admin.DeleteRecordsOutcome;
 import dev.weir.broker.admin.DeleteRecordsService;
 import dev.weir.broker.admin.RetentionChangeGuard;
 import dev.weir.broker.admin.TopicAdminService;
+import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.MessageSanitizer;
@@ -58,11 +59,8 @@ import dev.weir.broker.routing.ReadStartPosition;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedPartition;
 import dev.weir.broker.security.RequestedTopic;
-import dev.weir.metadata.controller.core.CommandResult.LeadersElected;
-import dev.weir.metadata.controller.core.CommandResult.TopicCreatedOrAltered;
 import dev.weir.metadata.controller.core.CommandResult.VotersUpdated;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
-import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.core.OffsetQuery;
 
 import io.grpc.stub.StreamObserver;
@@ -85,25 +83,25 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
     private static final Pattern UUID_TEXT =
             Pattern.compile("[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}");
 
-    private final AdminGrpcDependencies context;
-    private final TopicDescriber topics;
+    private final MetadataReadService metadata;
     private final AdminServices adminServices;
+    private final ClusterAdminService cluster;
     private final RetentionChangeGuard deletions;
     private final ReplicaSalvageGrpcHandler salvageHandler;
     private final UnaryCallExecutor calls;
 
     public AdminGrpcHandler(
-            AdminGrpcDependencies context,
-            TopicDescriber topics,
+            UnaryCallExecutor calls,
+            MetadataReadService metadata,
             AdminServices adminServices,
             RetentionChangeGuard deletions,
             ReplicaSalvageGrpcHandler salvageHandler) {
         this.salvageHandler = salvageHandler;
         this.deletions = deletions;
-        this.context = context;
-        this.topics = topics;
+        this.metadata = metadata;
         this.adminServices = adminServices;
-        this.calls = new UnaryCallExecutor("admin", context.pool(), context.resources());
+        this.cluster = adminServices.cluster();
+        this.calls = calls;
     }
 
     @Override
@@ -126,35 +124,27 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                 .topics()
                 .create(requested, caller)
                 .thenApplyAsync(
-                        created ->
-                                CreateTopicResponse.newBuilder()
-                                        .setTopic(
-                                                describeCreated(created, requested.validateOnly()))
-                                        .setMetadataOffset(created.metadataOffset())
-                                        .build(),
-                        context.pool());
+                        created -> {
+                            var topic = describe(created, caller);
+                            if (requested.validateOnly()) {
+                                topic.clearId().clearConfigs();
+                            }
+                            return CreateTopicResponse.newBuilder()
+                                    .setTopic(topic)
+                                    .setMetadataOffset(created.metadataOffset())
+                                    .build();
+                        },
+                        calls.pool());
     }
 
     private static List<List<Integer>> assignment(List<ReplicaList> lists) {
         return lists.stream().map(ReplicaList::getNodeIdsList).toList();
     }
 
-    /// Describes the topic from this node's metadata, or from the controller's result if the
-    /// request was validate-only or the topic is not in the image.
-    private TopicDescription describeCreated(
-            CommittedCommandResult<TopicCreatedOrAltered> created, boolean validateOnly) {
-        var topic = created.result();
-        var image = image();
-        var existing = image.topics().topic(topic.topicId());
-        if (existing.isPresent() && !validateOnly) {
-            return topics.describe(image, existing.get());
-        }
-        return TopicDescription.newBuilder()
-                .setName(topic.name())
-                .addAllPartitions(
-                        MetadataImageMessages.partitions(
-                                topic.partitions(), topic.firstPartition(), image))
-                .build();
+    private TopicDescription.Builder describe(
+            TopicAdminService.TopicChange change, RequestContext caller) {
+        return new MetadataImageMessages(metadata.view(caller))
+                .description(change.topic(), metadata);
     }
 
     @Override
@@ -162,18 +152,12 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
             DeleteTopicRequest request, StreamObserver<DeleteTopicResponse> responseObserver) {
         calls.execute(
                 responseObserver,
-                caller ->
-                        adminServices
-                                .topics()
-                                .delete(TopicRefs.key(request.getTopic()), caller)
-                                .thenApply(
-                                        deleted ->
-                                                DeleteTopicResponse.newBuilder()
-                                                        .setTopicId(
-                                                                TopicRefs.bytes(
-                                                                        deleted.result().topicId()))
-                                                        .setMetadataOffset(deleted.metadataOffset())
-                                                        .build()));
+                caller -> adminServices.topics().delete(TopicRefs.key(request.getTopic()), caller),
+                deleted ->
+                        DeleteTopicResponse.newBuilder()
+                                .setTopicId(TopicRefs.bytes(deleted.result().topicId()))
+                                .setMetadataOffset(deleted.metadataOffset())
+                                .build());
     }
 
     @Override
@@ -201,41 +185,36 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                             var altered = planned.result();
                             var response =
                                     AlterTopicResponse.newBuilder()
-                                            .setTopic(topics.describe(image(), altered.topic()))
+                                            .setTopic(describe(altered, caller))
                                             .addAllWarnings(altered.warnings())
                                             .setMetadataOffset(altered.metadataOffset());
                             StorageAdminMessages.plan(planned.plan())
                                     .ifPresent(response::setDeletionPlan);
                             return response.build();
                         },
-                        context.pool());
+                        calls.pool());
     }
 
     @Override
     public void deleteRecords(
             DeleteRecordsRequest request, StreamObserver<DeleteRecordsResponse> responseObserver) {
-        calls.execute(
-                responseObserver,
-                caller ->
-                        adminServices
-                                .records()
-                                .delete(
-                                        request.getPartitionsList().stream()
-                                                .map(AdminGrpcHandler::toDeletionRequest)
-                                                .toList(),
-                                        caller)
-                                .thenApply(
-                                        outcomes ->
-                                                DeleteRecordsResponse.newBuilder()
-                                                        .addAllPartitions(
-                                                                outcomes.stream()
-                                                                        .map(
-                                                                                each ->
-                                                                                        toMessage(
-                                                                                                each,
-                                                                                                caller))
-                                                                        .toList())
-                                                        .build()));
+        calls.execute(responseObserver, caller -> delete(request, caller));
+    }
+
+    private CompletionStage<DeleteRecordsResponse> delete(
+            DeleteRecordsRequest request, RequestContext caller) {
+        var partitions =
+                request.getPartitionsList().stream().map(AdminGrpcHandler::toDeletionRequest);
+        return adminServices
+                .records()
+                .delete(partitions.toList(), caller)
+                .thenApply(
+                        outcomes -> {
+                            var response = DeleteRecordsResponse.newBuilder();
+                            outcomes.forEach(
+                                    each -> response.addPartitions(toMessage(each, caller)));
+                            return response.build();
+                        });
     }
 
     private static DeleteRecordsService.PartitionRequest toDeletionRequest(
@@ -273,7 +252,7 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
             case DeleteRecordsOutcome.Deleted(_, _, long logStartOffset) ->
                     deleted.setLogStartOffset(logStartOffset);
             case DeleteRecordsOutcome.Rejected(_, _, var error) -> {
-                context.resources().meters(caller).rejected("admin", error.reason().name());
+                calls.resources().meters(caller).rejected("admin", error.reason().name());
                 deleted.setError(ApiErrorMapper.toStatus(error));
             }
         }
@@ -308,12 +287,12 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
         calls.execute(
                 responseObserver,
                 caller -> {
-                    var described =
-                            adminServices.configs().describe(scope(request.getScope()), caller);
+                    var view = metadata.view(caller);
+                    var values = view.configs(scope(request.getScope()));
                     return CompletableFuture.completedStage(
                             DescribeConfigsResponse.newBuilder()
-                                    .addAllConfigs(ConfigMessages.entries(described.values()))
-                                    .setMetadataOffset(described.metadataOffset())
+                                    .addAllConfigs(ConfigMessages.entries(values))
+                                    .setMetadataOffset(view.offset())
                                     .build());
                 });
     }
@@ -371,13 +350,11 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                                 .alterVoters(
                                         request.getNodeIdsList(),
                                         VoterChangeMessages.maxSteps(request),
-                                        caller)
-                                .thenApply(VoterChangeMessages::change)
-                                .thenApply(
-                                        change ->
-                                                AlterVotersResponse.newBuilder()
-                                                        .setChange(change)
-                                                        .build()));
+                                        caller),
+                result ->
+                        AlterVotersResponse.newBuilder()
+                                .setChange(VoterChangeMessages.change(result))
+                                .build());
     }
 
     @Override
@@ -389,13 +366,11 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                         adminServices
                                 .voters()
                                 .replaceVoter(
-                                        request.getNodeId(), request.getValidateOnly(), caller)
-                                .thenApply(VoterChangeMessages::change)
-                                .thenApply(
-                                        change ->
-                                                ReplaceVoterResponse.newBuilder()
-                                                        .setChange(change)
-                                                        .build()));
+                                        request.getNodeId(), request.getValidateOnly(), caller),
+                result ->
+                        ReplaceVoterResponse.newBuilder()
+                                .setChange(VoterChangeMessages.change(result))
+                                .build());
     }
 
     @Override
@@ -404,19 +379,13 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
         calls.execute(
                 responseObserver,
                 caller ->
-                        adminServices
-                                .cluster()
-                                .addVoter(
-                                        request.getNodeId(),
-                                        directoryId(request.getDirectoryId()),
-                                        request.getHost(),
-                                        request.getPort(),
-                                        caller)
-                                .thenApply(
-                                        changed ->
-                                                AddVoterResponse.newBuilder()
-                                                        .addAllVoters(voters(changed))
-                                                        .build()));
+                        cluster.addVoter(
+                                request.getNodeId(),
+                                directoryId(request.getDirectoryId()),
+                                request.getHost(),
+                                request.getPort(),
+                                caller),
+                changed -> AddVoterResponse.newBuilder().addAllVoters(voters(changed)).build());
     }
 
     @Override
@@ -426,17 +395,12 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
         calls.execute(
                 responseObserver,
                 caller ->
-                        adminServices
-                                .cluster()
-                                .finalizeUpgrade(
-                                        request.getFeatureLevel(),
-                                        request.getValidateOnly(),
-                                        caller)
-                                .thenApply(
-                                        done ->
-                                                FinalizeUpgradeResponse.newBuilder()
-                                                        .setMetadataOffset(done.metadataOffset())
-                                                        .build()));
+                        cluster.finalizeUpgrade(
+                                request.getFeatureLevel(), request.getValidateOnly(), caller),
+                done ->
+                        FinalizeUpgradeResponse.newBuilder()
+                                .setMetadataOffset(done.metadataOffset())
+                                .build());
     }
 
     @Override
@@ -445,17 +409,9 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
         calls.execute(
                 responseObserver,
                 caller ->
-                        adminServices
-                                .cluster()
-                                .removeVoter(
-                                        request.getNodeId(),
-                                        directoryId(request.getDirectoryId()),
-                                        caller)
-                                .thenApply(
-                                        changed ->
-                                                RemoveVoterResponse.newBuilder()
-                                                        .addAllVoters(voters(changed))
-                                                        .build()));
+                        cluster.removeVoter(
+                                request.getNodeId(), directoryId(request.getDirectoryId()), caller),
+                changed -> RemoveVoterResponse.newBuilder().addAllVoters(voters(changed)).build());
     }
 
     private static List<QuorumVoter> voters(CommittedCommandResult<VotersUpdated> changed) {
@@ -475,15 +431,11 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
             RemoveBrokerRequest request, StreamObserver<RemoveBrokerResponse> responseObserver) {
         calls.execute(
                 responseObserver,
-                caller ->
-                        adminServices
-                                .cluster()
-                                .removeBroker(request.getNodeId(), caller)
-                                .thenApply(
-                                        changed ->
-                                                RemoveBrokerResponse.newBuilder()
-                                                        .setMetadataOffset(changed.metadataOffset())
-                                                        .build()));
+                caller -> cluster.removeBroker(request.getNodeId(), caller),
+                done ->
+                        RemoveBrokerResponse.newBuilder()
+                                .setMetadataOffset(done.metadataOffset())
+                                .build());
     }
 
     @Override
@@ -492,34 +444,30 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
         calls.execute(
                 responseObserver,
                 caller ->
-                        adminServices
-                                .cluster()
-                                .electLeaders(
-                                        request.getPartitionsList().stream()
-                                                .map(
-                                                        each ->
-                                                                new RequestedPartition(
-                                                                        TopicRefs.key(
-                                                                                each.getTopic()),
-                                                                        each.getPartition()))
-                                                .toList(),
-                                        kind(request.getType()),
-                                        caller)
-                                .thenApply(this::toResponse));
+                        cluster.electLeaders(partitions(request), kind(request.getType()), caller),
+                AdminGrpcHandler::toResponse);
     }
 
-    private ElectLeadersResponse toResponse(CommittedCommandResult<LeadersElected> changed) {
+    /// An empty list selects all partitions.
+    private static Optional<List<RequestedPartition>> partitions(ElectLeadersRequest request) {
+        var partitions =
+                request.getPartitionsList().stream()
+                        .map(
+                                each ->
+                                        new RequestedPartition(
+                                                TopicRefs.key(each.getTopic()),
+                                                each.getPartition()))
+                        .toList();
+        return partitions.isEmpty() ? Optional.empty() : Optional.of(partitions);
+    }
+
+    private static ElectLeadersResponse toResponse(ClusterAdminService.Elected elected) {
         var response =
-                ElectLeadersResponse.newBuilder().setMetadataOffset(changed.metadataOffset());
-        var topics = image().topics();
-        for (var partition : changed.result().changed()) {
-            topics.topic(partition.topicId())
-                    .ifPresent(
-                            topic ->
-                                    response.addElected(
-                                            ElectedPartition.newBuilder()
-                                                    .setTopic(topic.name())
-                                                    .setPartition(partition.partition())));
+                ElectLeadersResponse.newBuilder().setMetadataOffset(elected.metadataOffset());
+        for (var topic : elected.partitions().entrySet()) {
+            for (int number : topic.getValue()) {
+                response.addElectedBuilder().setTopic(topic.getKey()).setPartition(number);
+            }
         }
         return response.build();
     }
@@ -532,10 +480,6 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                     throw new ApiException(
                             ApiError.badField("type", "must be preferred or unclean"));
         };
-    }
-
-    private ClusterImage image() {
-        return context.metadata().image();
     }
 
     private static UUID directoryId(String text) {

@@ -178,8 +178,14 @@ record ExplainMessages(int nodeId) {
     }
 
     private static PartitionDescription description(PartitionFacts facts) {
-        var message =
-                MetadataImageMessages.partition(facts.partition(), facts.state(), facts.image());
+        var message = MetadataImageMessages.partition(facts.partition(), facts.state());
+        facts.image()
+                .brokers()
+                .broker(facts.state().leader().orElse(-1))
+                .ifPresent(
+                        leader ->
+                                message.setLeaderAddress(
+                                        leader.registration().clientEndpoint().toString()));
         if (facts.leader() instanceof LeaderReport.Available(var report, _, _, _, _)) {
             message.setLogStartOffset(report.logStartOffset())
                     .setHighWatermark(report.highWatermark());

@@ -16,158 +16,152 @@ import dev.weir.api.v1.GetServerInfoResponse;
 import dev.weir.api.v1.ListTopicsRequest;
 import dev.weir.api.v1.ListTopicsResponse;
 import dev.weir.api.v1.MetadataServiceGrpc;
-import dev.weir.api.v1.NodeInfo;
+import dev.weir.api.v1.QuorumObserver;
+import dev.weir.api.v1.QuorumVoter;
 import dev.weir.api.v1.ReplicaUsage;
+import dev.weir.api.v1.ServerLimits;
 import dev.weir.api.v1.WatchMetadataRequest;
 import dev.weir.api.v1.WatchMetadataResponse;
-import dev.weir.broker.admin.QuorumProgressService;
-import dev.weir.broker.admin.ReplicaDiskUsageService;
-import dev.weir.broker.error.ApiError;
+import dev.weir.broker.catalog.MetadataReadService;
+import dev.weir.broker.catalog.MetadataView;
+import dev.weir.broker.catalog.NodeInfoService;
+import dev.weir.broker.catalog.QuorumProgressService;
+import dev.weir.broker.catalog.ReplicaDiskUsageService;
+import dev.weir.broker.catalog.ServerIdentity;
 import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.error.StreamErrors;
 import dev.weir.broker.grpc.CallerInterceptor;
-import dev.weir.broker.grpc.ServerInfoProvider;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.limits.ApiLimits;
+import dev.weir.broker.limits.OpenStreamRegistry;
+import dev.weir.broker.metadata.TopicMetadata;
 import dev.weir.broker.net.TopicRefs;
-import dev.weir.broker.routing.NodeInfoClient;
-import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.mailbox.StreamTimer;
-import dev.weir.metadata.common.TopicNameValidator;
-import dev.weir.metadata.history.ImageLookupResult;
-import dev.weir.metadata.image.ClusterImage;
-import dev.weir.replica.Partition;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.OptionalLong;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.Executor;
 
 /// Implements the `weir.v1.MetadataService` gRPC API: read-only descriptions of topics, brokers and
 /// the quorum, and streaming watches of metadata changes.
 public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServiceImplBase {
 
-    /// The maximum number of concurrent watches on a node. Each holds a bounded queue.
-    public static final int MAX_WATCHES = 1_000;
+    /// The optional features that are advertised to clients.
+    private static final List<String> FEATURES =
+            List.of(
+                    "idempotent-produce",
+                    "replica-assignment",
+                    "structured-records",
+                    "time-travel",
+                    "watch");
 
-    private final AdminGrpcDependencies context;
-    private final ServerInfoProvider identity;
-    private final TopicDescriber topics;
+    private final MetadataReadService metadata;
+    private final NodeInfoService nodes;
     private final ReplicaDiskUsageService usages;
     private final QuorumProgressService quorum;
-    private final NodeInfoClient nodeClient;
     private final UnaryCallExecutor calls;
-    private final AtomicInteger watches = new AtomicInteger();
+    private final Executor watchers;
+    private final OpenStreamRegistry streams;
 
+    /// @param watchers encodes the responses of metadata watches; sized so that it never rejects a
+    ///   task
     public MetadataGrpcHandler(
-            AdminGrpcDependencies context,
-            ServerInfoProvider identity,
-            TopicDescriber topics,
-            NodeInfoClient nodeClient) {
-        this.nodeClient = nodeClient;
-        this.context = context;
-        this.identity = identity;
-        this.topics = topics;
-        this.usages =
-                new ReplicaDiskUsageService(
-                        identity.nodeId(),
-                        context.metadata(),
-                        context.partitions(),
-                        context.access());
-        this.quorum =
-                new QuorumProgressService(
-                        context.metadata(), context.access(), new QuorumStatusClient(nodeClient));
-        this.calls = new UnaryCallExecutor("metadata", context.pool(), context.resources());
+            MetadataReadService metadata,
+            NodeInfoService nodes,
+            ReplicaDiskUsageService usages,
+            QuorumProgressService quorum,
+            UnaryCallExecutor calls,
+            Executor watchers,
+            OpenStreamRegistry streams) {
+        this.metadata = metadata;
+        this.nodes = nodes;
+        this.usages = usages;
+        this.quorum = quorum;
+        this.calls = calls;
+        this.watchers = watchers;
+        this.streams = streams;
     }
 
+    /// Requires no permission, like Kafka's ApiVersions, because every client calls it first.
     @Override
     public void getServerInfo(
-            GetServerInfoRequest request, StreamObserver<GetServerInfoResponse> responseObserver) {
+            GetServerInfoRequest request, StreamObserver<GetServerInfoResponse> observer) {
         calls.execute(
-                responseObserver,
-                caller -> {
-                    requireDescribe(caller);
-                    return CompletableFuture.completedStage(identity.info(context.limits()));
-                });
+                observer,
+                caller ->
+                        CompletableFuture.completedStage(
+                                info(nodes.self(), calls.resources().limits(caller))));
+    }
+
+    private static GetServerInfoResponse info(ServerIdentity self, ApiLimits limits) {
+        return GetServerInfoResponse.newBuilder()
+                .setClusterId(self.clusterId().toString())
+                .setNodeId(self.nodeId())
+                .setVersion(self.version())
+                .setCommit(self.commit())
+                .setTimeMs(System.currentTimeMillis())
+                .setClockWarning(self.clockWarning())
+                .addAllFeatures(FEATURES)
+                .setLimits(
+                        ServerLimits.newBuilder()
+                                .setMaxBatchBytes(limits.maxBatchBytes())
+                                .setMaxMessageBytes(limits.maxMessageBytes())
+                                .setInitialProduceCreditBytes(limits.produceCreditBytes())
+                                .setMaxInFlightBatches(ApiLimits.MAX_IN_FLIGHT_BATCHES)
+                                .setStreamIdleMs(limits.streamIdleMs())
+                                .setMaxSubscriptionsPerStream(limits.maxSubscriptions())
+                                .setMaxFetchCreditBytes(limits.maxFetchCreditBytes())
+                                .setMaxPartitionsPerRequest(limits.maxRequestPartitions()))
+                .build();
     }
 
     @Override
-    public void listTopics(
-            ListTopicsRequest request, StreamObserver<ListTopicsResponse> responseObserver) {
+    public void listTopics(ListTopicsRequest request, StreamObserver<ListTopicsResponse> observer) {
         calls.execute(
-                responseObserver,
-                caller -> {
-                    requireDescribe(caller);
-                    return awaitImage(
-                                    caller,
-                                    request.hasMinMetadataOffset(),
-                                    request.getMinMetadataOffset())
-                            .thenApply(image -> listing(image, request.getIncludeInternal()));
-                });
+                observer,
+                caller -> metadata.viewAtLeast(caller, request.getMinMetadataOffset()),
+                view -> listing(view, request.getIncludeInternal()));
     }
 
-    private static ListTopicsResponse listing(ClusterImage image, boolean includeInternal) {
-        var response = ListTopicsResponse.newBuilder().setMetadataOffset(image.offset());
-        for (var id : image.topics().idByName().values()) {
-            image.topics()
-                    .topic(id)
-                    .filter(
-                            topic ->
-                                    includeInternal || !TopicNameValidator.isInternal(topic.name()))
-                    .ifPresent(topic -> response.addTopics(MetadataImageMessages.listing(topic)));
-        }
+    private static ListTopicsResponse listing(MetadataView view, boolean includeInternal) {
+        var response = ListTopicsResponse.newBuilder().setMetadataOffset(view.offset());
+        view.topics().stream()
+                .filter(topic -> includeInternal || !topic.isInternal())
+                .forEach(topic -> response.addTopics(MetadataImageMessages.listing(topic)));
         return response.build();
     }
 
     @Override
     public void describeTopic(
-            DescribeTopicRequest request, StreamObserver<DescribeTopicResponse> responseObserver) {
+            DescribeTopicRequest request, StreamObserver<DescribeTopicResponse> observer) {
         calls.execute(
-                responseObserver,
-                caller -> {
-                    return awaitImage(
-                                    caller,
-                                    request.hasMinMetadataOffset(),
-                                    request.getMinMetadataOffset())
-                            .thenApply(
-                                    image ->
-                                            DescribeTopicResponse.newBuilder()
-                                                    .setTopic(
-                                                            topics.describe(
-                                                                    image,
-                                                                    request.getTopic(),
-                                                                    caller))
-                                                    .setMetadataOffset(image.offset())
-                                                    .addAllBrokerAddresses(
-                                                            MetadataImageMessages.brokerAddresses(
-                                                                    image))
-                                                    .build());
-                });
+                observer,
+                caller -> metadata.viewAtLeast(caller, request.getMinMetadataOffset()),
+                view -> topic(view, view.topic(TopicRefs.key(request.getTopic()))));
+    }
+
+    private DescribeTopicResponse topic(MetadataView view, TopicMetadata topic) {
+        var messages = new MetadataImageMessages(view);
+        return DescribeTopicResponse.newBuilder()
+                .setTopic(messages.description(topic, metadata))
+                .setMetadataOffset(view.offset())
+                .addAllBrokerAddresses(messages.brokerAddresses())
+                .build();
     }
 
     @Override
     public void describeReplicas(
-            DescribeReplicasRequest request,
-            StreamObserver<DescribeReplicasResponse> responseObserver) {
+            DescribeReplicasRequest request, StreamObserver<DescribeReplicasResponse> observer) {
         calls.execute(
-                responseObserver,
-                caller ->
-                        usages.describeTopic(
-                                        TopicRefs.key(request.getTopic()),
-                                        caller,
-                                        this::queryReplicaUsage)
-                                .thenApply(MetadataGrpcHandler::replicas));
+                observer,
+                caller -> usages.describeTopic(TopicRefs.key(request.getTopic()), caller),
+                MetadataGrpcHandler::replicas);
     }
 
     private static DescribeReplicasResponse replicas(ReplicaDiskUsageService.Result result) {
@@ -187,224 +181,127 @@ public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServi
         return response.build();
     }
 
-    private CompletableFuture<Optional<List<ReplicaDiskUsageService.ReplicaUsage>>>
-            queryReplicaUsage(int nodeId, UUID topicId, RequestContext caller) {
-        var request = DescribeReplicasRequest.newBuilder().setTopic(TopicRefs.ref(topicId)).build();
-        return nodeClient.query(
-                nodeId,
-                caller,
-                (node, responseObserver) ->
-                        MetadataServiceGrpc.newStub(node)
-                                .describeReplicas(request, responseObserver),
-                (DescribeReplicasResponse response) ->
-                        response.getReplicasList().stream()
-                                .map(MetadataGrpcHandler::replica)
-                                .toList());
-    }
-
-    private static ReplicaDiskUsageService.ReplicaUsage replica(ReplicaUsage usage) {
-        return new ReplicaDiskUsageService.ReplicaUsage(
-                usage.getPartition(),
-                usage.getNodeId(),
-                new Partition.Usage(
-                        usage.getSizeBytes(),
-                        usage.getBytesPerSecond(),
-                        usage.hasLastWriteMs()
-                                ? OptionalLong.of(usage.getLastWriteMs())
-                                : OptionalLong.empty()));
-    }
-
     @Override
     public void describeCluster(
-            DescribeClusterRequest request,
-            StreamObserver<DescribeClusterResponse> responseObserver) {
+            DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> observer) {
         calls.execute(
-                responseObserver,
-                caller -> {
-                    requireDescribe(caller);
-                    return awaitImage(
-                                    caller,
-                                    request.hasMinMetadataOffset(),
-                                    request.getMinMetadataOffset())
-                            .thenCompose(
-                                    image ->
-                                            request.getIncludeNodeInfo()
-                                                    ? nodeClient
-                                                            .query(caller)
-                                                            .thenApply(
-                                                                    responses ->
-                                                                            cluster(
-                                                                                    image,
-                                                                                    responses))
-                                                    : CompletableFuture.completedStage(
-                                                            cluster(image)));
-                });
+                observer,
+                caller ->
+                        metadata.viewAtLeast(caller, request.getMinMetadataOffset())
+                                .thenCompose(view -> cluster(view, request, caller)));
     }
 
     /// Describes the cluster, including the version and clock offset of each node that responded.
-    private DescribeClusterResponse cluster(
-            ClusterImage image, Map<Integer, NodeInfoClient.NodeResponse> responses) {
-        var response = cluster(image).toBuilder();
-        var local =
-                new NodeInfoClient.NodeResponse(
-                        identity.info(context.limits()), StreamTimer.nowMs());
-        for (var broker : response.getBrokersBuilderList()) {
-            var nodeResponse =
-                    broker.getNodeId() == identity.nodeId()
-                            ? local
-                            : responses.get(broker.getNodeId());
-            if (nodeResponse != null) {
-                var info = nodeResponse.info();
-                broker.setInfo(
-                        NodeInfo.newBuilder()
-                                .setVersion(info.getVersion())
-                                .setCommit(info.getCommit())
-                                .setClockAheadMs(
-                                        (info.getTimeMs() - nodeResponse.atMs())
-                                                - (local.info().getTimeMs() - local.atMs()))
-                                .setClockWarning(info.getClockWarning()));
-            }
-        }
-        return response.build();
-    }
-
-    private DescribeClusterResponse cluster(ClusterImage image) {
+    private CompletionStage<DescribeClusterResponse> cluster(
+            MetadataView view, DescribeClusterRequest request, RequestContext caller) {
         var response =
                 DescribeClusterResponse.newBuilder()
-                        .setClusterId(identity.clusterId().toString())
-                        .setMetadataOffset(image.offset())
-                        .setFeatureLevel(MetadataImageMessages.featureLevel(image));
-        context.metadata().status().leaderId().ifPresent(response::setControllerId);
-        image.brokers()
-                .all()
-                .forEach(
-                        broker -> response.addBrokers(MetadataImageMessages.broker(broker, image)));
+                        .setClusterId(nodes.self().clusterId().toString())
+                        .setMetadataOffset(view.offset())
+                        .setFeatureLevel(view.featureLevel());
+        metadata.controllerId().ifPresent(response::setControllerId);
+        view.brokers()
+                .values()
+                .forEach(each -> response.addBrokers(MetadataImageMessages.broker(each)));
+        return request.getIncludeNodeInfo()
+                ? nodes.describe(caller).thenApply(infos -> withInfo(response, infos))
+                : CompletableFuture.completedStage(response.build());
+    }
+
+    private DescribeClusterResponse withInfo(
+            DescribeClusterResponse.Builder response, Map<Integer, NodeInfoService.Info> infos) {
+        var local = Objects.requireNonNull(infos.get(nodes.self().nodeId()));
+        for (var broker : response.getBrokersBuilderList()) {
+            var info = infos.get(broker.getNodeId());
+            if (info != null) {
+                broker.getInfoBuilder()
+                        .setVersion(info.version())
+                        .setCommit(info.commit())
+                        .setClockAheadMs(info.clockAheadMs(local))
+                        .setClockWarning(info.clockWarning());
+            }
+        }
         return response.build();
     }
 
     @Override
     public void describeQuorum(
-            DescribeQuorumRequest request,
-            StreamObserver<DescribeQuorumResponse> responseObserver) {
-        calls.execute(
-                responseObserver,
-                caller -> quorum.describe(caller).thenApply(QuorumStatusClient::response));
+            DescribeQuorumRequest request, StreamObserver<DescribeQuorumResponse> observer) {
+        calls.execute(observer, quorum::describe, MetadataGrpcHandler::response);
+    }
+
+    private static DescribeQuorumResponse response(QuorumProgressService.Description quorum) {
+        var status = quorum.status();
+        var response =
+                DescribeQuorumResponse.newBuilder()
+                        .setTerm(status.term())
+                        .setCommittedIndex(status.commitIndex())
+                        .setAppliedIndex(status.appliedIndex())
+                        .setMetadataOffset(status.metadataOffset());
+        status.leaderId().ifPresent(response::setLeaderId);
+        for (var voter : status.voters()) {
+            var message =
+                    QuorumVoter.newBuilder()
+                            .setNodeId(voter.nodeId())
+                            .setPeerId(voter.nodeId() + "-" + voter.directoryId())
+                            .setAddress(voter.address());
+            quorum.progressOf(voter.nodeId())
+                    .ifPresent(
+                            progress ->
+                                    message.setMatchIndex(progress.matchIndex())
+                                            .setContactAgeMs(progress.contactAgeMs()));
+            response.addVoters(message);
+        }
+        for (int nodeId : quorum.observerIds()) {
+            var message = QuorumObserver.newBuilder().setNodeId(nodeId);
+            quorum.progressOf(nodeId)
+                    .ifPresent(progress -> message.setMatchIndex(progress.matchIndex()));
+            response.addObservers(message);
+        }
+        return response.build();
     }
 
     @Override
     public void getMetadata(
-            GetMetadataRequest request, StreamObserver<GetMetadataResponse> responseObserver) {
+            GetMetadataRequest request, StreamObserver<GetMetadataResponse> observer) {
         calls.execute(
-                responseObserver,
-                caller -> {
-                    requireDescribe(caller);
-                    return awaitImage(
-                                    caller,
-                                    request.hasMinMetadataOffset(),
-                                    request.getMinMetadataOffset())
-                            .thenCompose(
-                                    image ->
-                                            request.hasAtOffset()
-                                                    ? imageAt(request.getAtOffset())
-                                                    : CompletableFuture.completedStage(image))
-                            .thenApplyAsync(this::metadata, context.pool());
-                });
+                observer,
+                caller -> view(request, caller).thenApplyAsync(this::snapshot, calls.pool()));
     }
 
-    private GetMetadataResponse metadata(ClusterImage image) {
+    private CompletionStage<MetadataView> view(GetMetadataRequest request, RequestContext caller) {
+        var latest = metadata.viewAtLeast(caller, request.getMinMetadataOffset());
+        return request.hasAtOffset()
+                ? latest.thenCompose(_ -> metadata.viewAt(caller, request.getAtOffset()))
+                : latest;
+    }
+
+    private GetMetadataResponse snapshot(MetadataView view) {
         return GetMetadataResponse.newBuilder()
-                .setMetadataOffset(image.offset())
-                .setImage(MetadataImageMessages.image(image, identity.clusterId()))
+                .setMetadataOffset(view.offset())
+                .setImage(new MetadataImageMessages(view).image(nodes.self().clusterId()))
                 .build();
-    }
-
-    private CompletionStage<ClusterImage> imageAt(long offset) {
-        if (offset < 0) {
-            throw new ApiException(ApiError.badField("at_offset", "must be 0 or more"));
-        }
-        return context.metadata().imageAt(offset).thenApply(lookup -> requireImage(lookup, offset));
-    }
-
-    private static ClusterImage requireImage(ImageLookupResult lookup, long offset) {
-        return switch (lookup) {
-            case ImageLookupResult.Found(var image) -> image;
-            case ImageLookupResult.Unavailable(var earliest, var latest) ->
-                    throw new ApiException(
-                            ApiError.of(
-                                            ErrorReason.METADATA_OFFSET_UNAVAILABLE,
-                                            "metadata offset "
-                                                    + offset
-                                                    + " is not available; the available offsets are"
-                                                    + " "
-                                                    + earliest
-                                                    + " to "
-                                                    + latest)
-                                    .with("earliest", earliest)
-                                    .with("latest", latest));
-        };
     }
 
     @Override
     public void watchMetadata(
-            WatchMetadataRequest request, StreamObserver<WatchMetadataResponse> responseObserver) {
-        try {
-            requireDescribe(CallerInterceptor.caller());
-            if (request.hasAfterOffset() && request.getAfterOffset() < 0) {
-                throw new ApiException(ApiError.badField("after_offset", "must be 0 or more"));
-            }
-            if (watches.incrementAndGet() > MAX_WATCHES) {
-                watches.decrementAndGet();
-                throw new ApiException(
-                        ApiError.of(
-                                        ErrorReason.WATCH_LIMIT,
-                                        "this node has reached its limit of "
-                                                + MAX_WATCHES
-                                                + " metadata watches")
-                                .withViolation("watches", "at most " + MAX_WATCHES + " per node"));
-            }
-        } catch (ApiException e) {
-            calls.fail(responseObserver, CallerInterceptor.caller(), e);
-            return;
-        }
+            WatchMetadataRequest request, StreamObserver<WatchMetadataResponse> observer) {
+        var caller = CallerInterceptor.caller();
         var after =
                 request.hasAfterOffset()
                         ? OptionalLong.of(request.getAfterOffset())
                         : OptionalLong.empty();
-        var call = (ServerCallStreamObserver<WatchMetadataResponse>) responseObserver;
-        new MetadataWatchStream(context, identity.clusterId(), call, watches::decrementAndGet)
-                .start(after);
-    }
-
-    private void requireDescribe(RequestContext caller) {
-        context.access().requireCluster(caller, Operation.DESCRIBE);
-    }
-
-    /// Returns the latest image, first waiting for it to reach offset `minimum` if one is given.
-    private CompletionStage<ClusterImage> awaitImage(
-            RequestContext caller, boolean hasMinimum, long minimum) {
-        if (!hasMinimum || minimum <= context.metadata().image().offset()) {
-            return CompletableFuture.completedStage(context.metadata().image());
+        var stream =
+                new MetadataWatchStream(
+                        (ServerCallStreamObserver<WatchMetadataResponse>) observer,
+                        nodes.self().clusterId(),
+                        watchers,
+                        streams,
+                        calls.resources().meters(caller));
+        try {
+            stream.start(metadata.watch(caller, after, stream::onAvailable));
+        } catch (ApiException e) {
+            calls.fail(observer, caller, e);
         }
-        long waitMs = caller.timeoutMs(StreamTimer.nowMs(), ApiLimits.ACK_TIMEOUT_MS);
-        return context.metadata()
-                .imageAtLeast(minimum)
-                .toCompletableFuture()
-                .orTimeout(waitMs, TimeUnit.MILLISECONDS)
-                .exceptionally(failure -> failOffsetNotReached(minimum, failure));
-    }
-
-    private ClusterImage failOffsetNotReached(long minimum, Throwable failure) {
-        long offset = context.metadata().image().offset();
-        if (failure instanceof TimeoutException) {
-            throw new ApiException(
-                    ApiError.of(
-                                    ErrorReason.METADATA_OFFSET_NOT_REACHED,
-                                    "timed out waiting for metadata offset "
-                                            + minimum
-                                            + "; this node is at offset "
-                                            + offset)
-                            .with("latest", offset));
-        }
-        throw new ApiException(StreamErrors.stopping());
     }
 }

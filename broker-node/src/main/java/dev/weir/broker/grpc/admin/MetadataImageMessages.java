@@ -1,105 +1,159 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc.admin;
 
-import com.google.protobuf.ByteString;
-
 import dev.weir.api.v1.BrokerDescription;
 import dev.weir.api.v1.ControllerActivation;
 import dev.weir.api.v1.Membership;
+import dev.weir.api.v1.MetadataDelta;
 import dev.weir.api.v1.MetadataImage;
 import dev.weir.api.v1.PartitionDescription;
 import dev.weir.api.v1.PreferredReadReplica;
 import dev.weir.api.v1.ScopedConfig;
+import dev.weir.api.v1.TopicDescription;
+import dev.weir.api.v1.TopicImage;
 import dev.weir.api.v1.TopicListing;
+import dev.weir.broker.catalog.BrokerMetadata;
+import dev.weir.broker.catalog.MetadataReadService;
+import dev.weir.broker.catalog.MetadataView;
+import dev.weir.broker.metadata.TopicMetadata;
 import dev.weir.broker.net.TopicRefs;
-import dev.weir.metadata.common.ConfigScope;
-import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.image.BrokerState;
-import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.BrokerMembership;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.PartitionState;
 
-import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedMap;
 import java.util.UUID;
 
-/// Converts the cluster metadata image and its parts (topics, partitions, brokers, configuration)
-/// to protobuf messages.
+/// Converts a view of the cluster metadata, its parts and its changes to protobuf messages.
 public final class MetadataImageMessages {
 
     private static final int MAX_BROKER_ADDRESSES = 16;
 
-    private MetadataImageMessages() {}
+    private final MetadataView view;
+    private final SortedMap<Integer, BrokerMetadata> brokers;
 
-    static MetadataImage image(ClusterImage image, UUID clusterId) {
+    MetadataImageMessages(MetadataView view) {
+        this.view = view;
+        this.brokers = view.brokers();
+    }
+
+    MetadataImage image(UUID clusterId) {
         var message =
                 MetadataImage.newBuilder()
                         .setClusterId(clusterId.toString())
-                        .setFeatureLevel(featureLevel(image))
-                        .setNextProducerId(image.nextProducerId())
-                        .setActivation(activation(image));
-        image.topics().idByName().values().stream()
-                .map(id -> image.topics().topic(id).orElseThrow())
-                .forEach(topic -> message.addTopics(topic(topic, image)));
-        image.brokers().all().forEach(broker -> message.addBrokers(broker(broker, image)));
-        image.configs()
-                .byScope()
-                .forEach(
-                        (scope, values) ->
-                                values.forEach(
-                                        (name, value) ->
-                                                message.addConfigs(
-                                                        config(image, scope, name, value))));
+                        .setFeatureLevel(view.featureLevel())
+                        .setNextProducerId(view.nextProducerId())
+                        .setActivation(activation());
+        view.topics().forEach(topic -> message.addTopics(topic(topic)));
+        brokers.values().forEach(broker -> message.addBrokers(broker(broker)));
+        view.configOverrides().forEach(config -> message.addConfigs(config(config)));
         return message.build();
     }
 
-    static int featureLevel(ClusterImage image) {
-        return image.features().getOrDefault(FeatureLevelSet.WEIR_VERSION, 0);
+    /// Converts the changes that led to the view.
+    ///
+    /// @param appliedAtMs when they were applied, in epoch milliseconds
+    MetadataDelta delta(MetadataView.Changes changes, long appliedAtMs) {
+        var delta = MetadataDelta.newBuilder().setAppliedAtMs(appliedAtMs);
+        for (var topic : changes.deletedTopics().entrySet()) {
+            delta.addChangesBuilder()
+                    .getTopicDeletedBuilder()
+                    .setName(topic.getValue())
+                    .setId(TopicRefs.bytes(topic.getKey()));
+        }
+        for (var topic : changes.createdTopics()) {
+            delta.addChangesBuilder().setTopicCreated(topic(topic));
+        }
+        for (var changed : changes.partitions()) {
+            delta.addChangesBuilder()
+                    .getPartitionChangedBuilder()
+                    .setTopic(changed.topic().name())
+                    .setTopicId(TopicRefs.bytes(changed.topic().topicId()))
+                    .setPartition(partition(changed.topic(), changed.number()));
+        }
+        for (int nodeId : changes.brokers()) {
+            var broker = brokers.get(nodeId);
+            if (broker == null) {
+                delta.addChangesBuilder().setBrokerRemoved(nodeId);
+            } else {
+                delta.addChangesBuilder().setBrokerChanged(broker(broker));
+            }
+        }
+        if (changes.isControllerActivated()) {
+            delta.addChangesBuilder().setControllerActivated(activation());
+        }
+        changes.configs().forEach(each -> delta.addChangesBuilder().setConfigChanged(config(each)));
+        if (changes.hasAllocatedProducerIds()) {
+            delta.addChangesBuilder().setProducerIdsAllocatedUpTo(view.nextProducerId());
+        }
+        if (changes.hasNewFeatureLevel()) {
+            delta.addChangesBuilder().setFeatureLevelChanged(view.featureLevel());
+        }
+        return delta.build();
     }
 
-    static ControllerActivation activation(ClusterImage image) {
+    private ControllerActivation activation() {
+        var activation = view.activation();
         return ControllerActivation.newBuilder()
-                .setTerm(image.activation().term())
-                .setActivationId(image.activation().activationId())
-                .setLastSequence(image.activation().lastSeq())
+                .setTerm(activation.term())
+                .setActivationId(activation.activationId())
+                .setLastSequence(activation.lastSequence())
                 .build();
     }
 
-    static dev.weir.api.v1.TopicImage topic(TopicImage topic, ClusterImage image) {
-        return dev.weir.api.v1.TopicImage.newBuilder()
-                .setName(topic.name())
-                .setId(TopicRefs.bytes(topic.topicId()))
-                .addAllPartitions(partitions(topic.partitions(), 0, image))
-                .build();
+    private TopicImage topic(TopicMetadata topic) {
+        var message =
+                TopicImage.newBuilder()
+                        .setName(topic.name())
+                        .setId(TopicRefs.bytes(topic.topicId()));
+        for (int number = 0; number < topic.partitions().size(); number++) {
+            message.addPartitions(partition(topic, number));
+        }
+        return message.build();
     }
 
-    static TopicListing listing(TopicImage topic) {
+    /// Describes a topic with its configuration, and with the log start offset and high watermark
+    /// of the partitions that this node leads.
+    TopicDescription.Builder description(TopicMetadata topic, MetadataReadService metadata) {
+        var message =
+                TopicDescription.newBuilder()
+                        .setName(topic.name())
+                        .setId(TopicRefs.bytes(topic.topicId()))
+                        .setInternal(topic.isInternal())
+                        .addAllConfigs(ConfigMessages.entries(view.configs(topic)));
+        for (int number = 0; number < topic.partitions().size(); number++) {
+            var partition = partition(topic, number);
+            metadata.localBounds(topic, number)
+                    .ifPresent(
+                            bounds ->
+                                    partition
+                                            .setLogStartOffset(bounds.logStartOffset())
+                                            .setHighWatermark(bounds.highWatermark()));
+            message.addPartitions(partition);
+        }
+        return message;
+    }
+
+    static TopicListing listing(TopicMetadata topic) {
         return TopicListing.newBuilder()
                 .setName(topic.name())
                 .setId(TopicRefs.bytes(topic.topicId()))
                 .setPartitions(topic.partitions().size())
-                .setReplicationFactor(
-                        topic.partitions().isEmpty()
-                                ? 0
-                                : topic.partitions().getFirst().replicationFactor())
-                .setInternal(TopicNameValidator.isInternal(topic.name()))
+                .setReplicationFactor(topic.replicationFactor())
+                .setInternal(topic.isInternal())
                 .build();
     }
 
-    /// Converts consecutive partitions, numbering them from `first`.
-    static List<PartitionDescription> partitions(
-            List<PartitionState> states, int first, ClusterImage image) {
-        var messages = new ArrayList<PartitionDescription>(states.size());
-        for (int index = 0; index < states.size(); index++) {
-            messages.add(partition(first + index, states.get(index), image).build());
-        }
-        return messages;
+    private PartitionDescription.Builder partition(TopicMetadata topic, int number) {
+        var state = topic.partitions().get(number);
+        var message = partition(number, state);
+        var leader = brokers.get(state.leader().orElse(-1));
+        return leader == null ? message : message.setLeaderAddress(address(leader));
     }
 
-    static PartitionDescription.Builder partition(
-            int number, PartitionState state, ClusterImage image) {
+    /// Converts a partition, without the address of its leader.
+    static PartitionDescription.Builder partition(int number, PartitionState state) {
         var message =
                 PartitionDescription.newBuilder()
                         .setPartition(number)
@@ -112,31 +166,24 @@ public final class MetadataImageMessages {
                         .setDeletedEndOffset(state.deleted().endOffset())
                         .addAllTargetReplicas(state.targetReplicas())
                         .addAllAddedReplicas(state.addedReplicas());
-        state.leader()
-                .ifPresent(
-                        leader -> {
-                            message.setLeader(leader);
-                            image.brokers()
-                                    .broker(leader)
-                                    .ifPresent(broker -> message.setLeaderAddress(address(broker)));
-                        });
+        state.leader().ifPresent(message::setLeader);
         return message;
     }
 
-    static BrokerDescription broker(BrokerState broker, ClusterImage image) {
+    static BrokerDescription.Builder broker(BrokerMetadata broker) {
         var registration = broker.registration();
         return BrokerDescription.newBuilder()
                 .setNodeId(broker.nodeId())
                 .setAddress(address(broker))
                 .setRack(registration.rack().orElse(""))
                 .setFenced(broker.isFenced())
-                .setIncarnation(TopicRefs.bytes(broker.incarnation()))
-                .addAllDirectoryIds(ids(registration.directories()))
+                .setIncarnation(TopicRefs.bytes(registration.incarnation()))
+                .addAllDirectoryIds(
+                        registration.directories().stream().map(TopicRefs::bytes).toList())
                 .setRegistration(registration.registrationNumber())
                 .setMinFeatureLevel(registration.weirVersionMin())
                 .setMaxFeatureLevel(registration.weirVersionMax())
-                .setMembership(membership(image.brokers().membership(broker.nodeId())))
-                .build();
+                .setMembership(membership(broker.membership()));
     }
 
     public static Membership membership(BrokerMembership membership) {
@@ -151,41 +198,28 @@ public final class MetadataImageMessages {
     public static PreferredReadReplica preferredReadReplica(BrokerState broker) {
         return PreferredReadReplica.newBuilder()
                 .setNodeId(broker.nodeId())
-                .setAddress(address(broker))
+                .setAddress(broker.registration().clientEndpoint().toString())
                 .build();
     }
 
-    static ScopedConfig config(ClusterImage image, ConfigScope scope, String name, String value) {
+    private static ScopedConfig config(MetadataView.ConfigOverride config) {
         return ScopedConfig.newBuilder()
-                .setScope(scope(image, scope))
-                .setName(name)
-                .setValue(value)
+                .setScope(config.scope())
+                .setName(config.name())
+                .setValue(config.value())
                 .build();
-    }
-
-    private static String scope(ClusterImage image, ConfigScope scope) {
-        return switch (scope) {
-            case ConfigScope.Cluster() -> "cluster";
-            case ConfigScope.Broker(var nodeId) -> "broker/" + nodeId;
-            case ConfigScope.Group(var name) -> "group/" + name;
-            case ConfigScope.Topic(var id) ->
-                    "topic/" + image.topics().topic(id).map(TopicImage::name).orElse("" + id);
-        };
-    }
-
-    private static List<ByteString> ids(List<UUID> ids) {
-        return ids.stream().map(TopicRefs::bytes).toList();
     }
 
     /// Returns the client addresses of at most [#MAX_BROKER_ADDRESSES] serving brokers.
-    static List<String> brokerAddresses(ClusterImage image) {
-        return image.brokers().serving().stream()
+    List<String> brokerAddresses() {
+        return brokers.values().stream()
+                .filter(BrokerMetadata::isServing)
                 .limit(MAX_BROKER_ADDRESSES)
                 .map(MetadataImageMessages::address)
                 .toList();
     }
 
-    private static String address(BrokerState broker) {
+    private static String address(BrokerMetadata broker) {
         return broker.registration().clientEndpoint().toString();
     }
 }

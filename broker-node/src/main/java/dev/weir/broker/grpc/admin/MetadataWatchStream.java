@@ -2,16 +2,14 @@
 package dev.weir.broker.grpc.admin;
 
 import dev.weir.api.v1.WatchMetadataResponse;
+import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.StreamErrors;
-import dev.weir.broker.grpc.CallerInterceptor;
 import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.mailbox.SerialExecutor;
-import dev.weir.metadata.watch.ImageWatch;
-import dev.weir.metadata.watch.ImageWatchEvent;
 
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -20,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import java.util.OptionalLong;
 import java.util.UUID;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
 /// Handles one `WatchMetadata` gRPC stream, which sends metadata snapshots and deltas to a client.
@@ -33,46 +31,44 @@ final class MetadataWatchStream implements OpenStreamRegistry.Stream {
 
     private static final Logger LOG = LoggerFactory.getLogger(MetadataWatchStream.class);
 
-    private final AdminGrpcDependencies context;
-    private final RequestMeters meters;
-    private final UUID clusterId;
     private final ServerCallStreamObserver<WatchMetadataResponse> call;
-    private final Runnable onEnd;
+    private final UUID clusterId;
     private final SerialExecutor serialExecutor;
-    private @Nullable ImageWatch watch;
-    private boolean ended;
+    private final OpenStreamRegistry streams;
+    private final RequestMeters meters;
 
-    /// Creates the stream.
-    ///
-    /// @param onEnd run once, when the stream ends
+    /// Null before the stream has started and after it has ended.
+    private MetadataReadService.@Nullable Watch watch;
+
     MetadataWatchStream(
-            AdminGrpcDependencies context,
-            UUID clusterId,
             ServerCallStreamObserver<WatchMetadataResponse> call,
-            Runnable onEnd) {
-        this.context = context;
-        this.meters = context.resources().meters(CallerInterceptor.caller());
-        this.clusterId = clusterId;
+            UUID clusterId,
+            Executor watchers,
+            OpenStreamRegistry streams,
+            RequestMeters meters) {
         this.call = call;
-        this.onEnd = onEnd;
-        this.serialExecutor = new SerialExecutor(context.watchers());
+        this.clusterId = clusterId;
+        this.serialExecutor = new SerialExecutor(watchers);
+        this.streams = streams;
+        this.meters = meters;
     }
 
-    /// Starts the watch.
-    ///
-    /// @param afterOffset the last metadata offset that the client has seen, if any
-    void start(OptionalLong afterOffset) {
-        call.setOnReadyHandler(() -> submit(this::send));
+    /// Starts to send the events of a watch, and closes it when the stream ends.
+    void start(MetadataReadService.Watch opened) {
+        call.setOnReadyHandler(this::onAvailable);
         call.setOnCancelHandler(() -> submit(this::close));
-        context.streams().add(this);
-        meters.streams("watch", 1);
         submit(
                 () -> {
-                    if (!ended) {
-                        watch = context.metadata().watch(afterOffset, () -> submit(this::send));
-                        send();
-                    }
+                    watch = opened;
+                    streams.add(this);
+                    meters.streams("watch", 1);
+                    send();
                 });
+    }
+
+    /// Called when the watch has more events or the transport has become ready.
+    void onAvailable() {
+        submit(this::send);
     }
 
     /// Queues an event. Must not throw: the caller may be the thread that applies metadata, where
@@ -92,43 +88,29 @@ final class MetadataWatchStream implements OpenStreamRegistry.Stream {
     }
 
     private void send() {
-        while (!ended && watch != null && call.isReady()) {
-            var event = watch.poll();
-            if (event.isEmpty()) {
-                return;
+        try {
+            while (watch != null && call.isReady()) {
+                var update = watch.poll();
+                if (update.isEmpty()) {
+                    return;
+                }
+                send(response(update.get()));
             }
-            send(event.get());
+        } catch (ApiException dropped) {
+            fail(dropped.error());
         }
     }
 
-    private void send(ImageWatchEvent event) {
-        switch (event) {
-            case ImageWatchEvent.Snapshot(var image) ->
-                    send(
-                            WatchMetadataResponse.newBuilder()
-                                    .setMetadataOffset(image.offset())
-                                    .setSnapshot(MetadataImageMessages.image(image, clusterId))
-                                    .build());
-            case ImageWatchEvent.Delta(var image, var delta) ->
-                    send(
-                            WatchMetadataResponse.newBuilder()
-                                    .setMetadataOffset(image.offset())
-                                    .setDelta(
-                                            MetadataDeltaMessages.delta(
-                                                    image, delta, System.currentTimeMillis()))
-                                    .build());
-            case ImageWatchEvent.Dropped(var reason) ->
-                    fail(
-                            switch (reason) {
-                                case TOO_SLOW ->
-                                        ApiError.of(
-                                                ErrorReason.WATCH_TOO_SLOW,
-                                                "the watch fell too far behind the metadata"
-                                                    + " changes; start a new watch after the last"
-                                                    + " offset received");
-                                case CLOSING -> StreamErrors.stopping();
-                            });
-        }
+    private WatchMetadataResponse response(MetadataReadService.Update update) {
+        var messages = new MetadataImageMessages(update.view());
+        var response = WatchMetadataResponse.newBuilder().setMetadataOffset(update.view().offset());
+        return update.changes()
+                .map(
+                        changes ->
+                                response.setDelta(
+                                        messages.delta(changes, System.currentTimeMillis())))
+                .orElseGet(() -> response.setSnapshot(messages.image(clusterId)))
+                .build();
     }
 
     private void send(WatchMetadataResponse response) {
@@ -141,7 +123,7 @@ final class MetadataWatchStream implements OpenStreamRegistry.Stream {
     }
 
     private void fail(ApiError error) {
-        if (!ended) {
+        if (watch != null) {
             close();
             try {
                 call.onError(ApiErrorMapper.toException(error));
@@ -155,15 +137,11 @@ final class MetadataWatchStream implements OpenStreamRegistry.Stream {
     }
 
     private void close() {
-        if (ended) {
-            return;
-        }
-        ended = true;
-        context.streams().remove(this);
-        meters.streams("watch", -1);
         if (watch != null) {
             watch.close();
+            watch = null;
+            streams.remove(this);
+            meters.streams("watch", -1);
         }
-        onEnd.run();
     }
 }

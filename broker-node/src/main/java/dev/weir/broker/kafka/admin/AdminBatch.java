@@ -17,6 +17,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /// Executes the parts of a Kafka admin request, such as the topics in CreateTopics, concurrently.
 /// Each part succeeds or fails independently.
@@ -38,6 +39,17 @@ record AdminBatch<P, R>(
     static RequestContext caller(KafkaCall call, int timeoutMs) {
         return call.caller()
                 .withDeadline(StreamTimer.nowMs() + Math.max(MIN_TIMEOUT_MS, timeoutMs));
+    }
+
+    /// Executes a request that succeeds or fails as a whole, and that needs a permission on the
+    /// cluster.
+    static <R extends ApiMessage> void executeOnCluster(
+            KafkaCall call,
+            Supplier<CompletionStage<R>> work,
+            Function<KafkaAdminError, R> onError) {
+        new AdminBatch<KafkaCall, R>(
+                        _ -> work.get(), (_, error) -> onError.apply(error.asClusterError()))
+                .executeAndRespond(call, List.of(call), List::getFirst);
     }
 
     /// Executes all parts and responds when the last one has completed.

@@ -2,13 +2,12 @@
 package dev.weir.broker.kafka.admin;
 
 import dev.weir.broker.admin.AdminServices;
-import dev.weir.broker.admin.QuorumProgressService;
-import dev.weir.broker.admin.ReplicaDiskUsageService;
+import dev.weir.broker.catalog.QuorumProgressService;
+import dev.weir.broker.catalog.ReplicaDiskUsageService;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaHandlerRegistry;
 import dev.weir.broker.reassignment.ReassignmentService;
-import dev.weir.broker.security.AccessControl;
 import dev.weir.kafka.KafkaApi;
 
 import org.apache.kafka.common.message.AlterClientQuotasRequestData;
@@ -35,24 +34,18 @@ import org.apache.kafka.common.message.UnregisterBrokerRequestData;
 import org.apache.kafka.common.message.UnregisterBrokerResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
-import java.nio.file.Path;
-import java.util.List;
-
 /// Registers the handlers of Kafka's admin APIs, including stubs for features that Weir does not
 /// support.
 ///
 /// @param node the advertised view of the cluster
 /// @param usages reports the disk usage of this node's replicas
 /// @param quorum reports the replication of the metadata log
-/// @param directories this node's data directories, in registration order
 public record AdminHandlerRegistrar(
         AdminServices adminServices,
         ReassignmentService reassignments,
-        AccessControl access,
         KafkaClusterView node,
         ReplicaDiskUsageService usages,
-        QuorumProgressService quorum,
-        List<Path> directories) {
+        QuorumProgressService quorum) {
 
     public void register(KafkaHandlerRegistry handlers) {
         registerTopicHandlers(handlers);
@@ -78,7 +71,7 @@ public record AdminHandlerRegistrar(
                 .register(
                         KafkaApi.DESCRIBE_TOPIC_PARTITIONS,
                         DescribeTopicPartitionsRequestData::new,
-                        new DescribeTopicPartitionsHandler(node, access));
+                        new DescribeTopicPartitionsHandler(node));
     }
 
     private void registerConfigHandlers(KafkaHandlerRegistry handlers) {
@@ -86,7 +79,7 @@ public record AdminHandlerRegistrar(
         handlers.register(
                         KafkaApi.DESCRIBE_CONFIGS,
                         DescribeConfigsRequestData::new,
-                        new DescribeConfigsHandler(adminServices.configs(), node))
+                        new DescribeConfigsHandler(node))
                 .register(
                         KafkaApi.INCREMENTAL_ALTER_CONFIGS,
                         IncrementalAlterConfigsRequestData::new,
@@ -94,7 +87,7 @@ public record AdminHandlerRegistrar(
                 .register(
                         KafkaApi.LIST_CONFIG_RESOURCES,
                         ListConfigResourcesRequestData::new,
-                        new ListConfigResourcesHandler(node, access))
+                        new ListConfigResourcesHandler(node))
                 .register(
                         KafkaApi.ALTER_CONFIGS,
                         AlterConfigsRequestData::new,
@@ -105,7 +98,7 @@ public record AdminHandlerRegistrar(
         handlers.register(
                         KafkaApi.DESCRIBE_CLUSTER,
                         DescribeClusterRequestData::new,
-                        new DescribeClusterHandler(node, access))
+                        new DescribeClusterHandler(node))
                 .register(
                         KafkaApi.DESCRIBE_QUORUM,
                         DescribeQuorumRequestData::new,
@@ -117,7 +110,7 @@ public record AdminHandlerRegistrar(
                 .register(
                         KafkaApi.ELECT_LEADERS,
                         ElectLeadersRequestData::new,
-                        new ElectLeadersHandler(adminServices.cluster(), node, access))
+                        new ElectLeadersHandler(adminServices.cluster(), node))
                 .register(
                         KafkaApi.DELETE_RECORDS,
                         DeleteRecordsRequestData::new,
@@ -125,28 +118,27 @@ public record AdminHandlerRegistrar(
                 .register(
                         KafkaApi.DESCRIBE_LOG_DIRS,
                         DescribeLogDirsRequestData::new,
-                        new DescribeLogDirsHandler(usages, directories));
+                        new DescribeLogDirsHandler(usages));
     }
 
     private void unregister(UnregisterBrokerRequestData request, KafkaCall call) {
-        new AdminBatch<UnregisterBrokerRequestData, UnregisterBrokerResponseData>(
-                        requested ->
-                                adminServices
-                                        .cluster()
-                                        .removeBroker(requested.brokerId(), call.caller())
-                                        .thenApply(
-                                                _ ->
-                                                        new UnregisterBrokerResponseData()
-                                                                .setErrorMessage(null)),
-                        (_, error) ->
-                                new UnregisterBrokerResponseData()
-                                        .setErrorCode(
-                                                error.error() == Errors.INVALID_REQUEST
-                                                                && request.brokerId() < 1
-                                                        ? Errors.BROKER_ID_NOT_REGISTERED.code()
-                                                        : error.code())
-                                        .setErrorMessage(error.message()))
-                .executeAndRespond(call, List.of(request), List::getFirst);
+        var response = new UnregisterBrokerResponseData().setErrorMessage(null);
+        AdminBatch.executeOnCluster(
+                call,
+                () ->
+                        adminServices
+                                .cluster()
+                                .removeBroker(request.brokerId(), call.caller())
+                                .thenApply(_ -> response),
+                error -> {
+                    boolean isInvalidId =
+                            error.error() == Errors.INVALID_REQUEST && request.brokerId() < 1;
+                    return response.setErrorCode(
+                                    isInvalidId
+                                            ? Errors.BROKER_ID_NOT_REGISTERED.code()
+                                            : error.code())
+                            .setErrorMessage(error.message());
+                });
     }
 
     private void registerReassignmentHandlers(KafkaHandlerRegistry handlers) {

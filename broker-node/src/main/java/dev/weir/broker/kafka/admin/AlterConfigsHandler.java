@@ -15,13 +15,8 @@ import java.util.List;
 
 /// Handles Kafka's non-incremental AlterConfigs request, which replaces a resource's configuration.
 /// Keys that the request omits revert to their defaults.
-final class AlterConfigsHandler implements KafkaApiHandler<AlterConfigsRequestData> {
-
-    private final KafkaConfigAlterer alterer;
-
-    AlterConfigsHandler(KafkaConfigAlterer alterer) {
-        this.alterer = alterer;
-    }
+record AlterConfigsHandler(KafkaConfigAlterer alterer)
+        implements KafkaApiHandler<AlterConfigsRequestData> {
 
     @Override
     public void handle(AlterConfigsRequestData request, KafkaCall call) {
@@ -37,7 +32,8 @@ final class AlterConfigsHandler implements KafkaApiHandler<AlterConfigsRequestDa
                                         .thenApply(_ -> response(resource)),
                         (resource, error) ->
                                 response(resource)
-                                        .setErrorCode(error.code())
+                                        .setErrorCode(
+                                                error.forResource(resource.resourceType()).code())
                                         .setErrorMessage(error.message()))
                 .executeAndRespond(
                         call,

@@ -25,7 +25,7 @@ import java.util.function.Function;
 
 /// Handles Kafka's AlterPartitionReassignments request, which starts, replaces and cancels
 /// reassignments (KIP-455, KIP-860). Each partition succeeds or fails independently.
-final class AlterPartitionReassignmentsHandler
+record AlterPartitionReassignmentsHandler(ReassignmentService reassignments, KafkaClusterView node)
         implements KafkaApiHandler<AlterPartitionReassignmentsRequestData> {
     private static final KafkaAdminError EMPTY_TARGET =
             new KafkaAdminError(
@@ -36,32 +36,20 @@ final class AlterPartitionReassignmentsHandler
             new KafkaAdminError(
                     Errors.UNKNOWN_TOPIC_OR_PARTITION, "the topic or partition does not exist");
 
-    private final ReassignmentService reassignments;
-    private final KafkaClusterView node;
-
-    AlterPartitionReassignmentsHandler(ReassignmentService reassignments, KafkaClusterView node) {
-        this.reassignments = reassignments;
-        this.node = node;
-    }
-
     @Override
     public void handle(AlterPartitionReassignmentsRequestData request, KafkaCall call) {
-        new AdminBatch<
-                        AlterPartitionReassignmentsRequestData,
-                        AlterPartitionReassignmentsResponseData>(
-                        _ -> alter(request, call),
-                        (_, error) -> failAll(request, error.asClusterError()))
-                .executeAndRespond(call, List.of(request), List::getFirst);
+        AdminBatch.executeOnCluster(
+                call, () -> alter(request, call), error -> failAll(request, error));
     }
 
     private CompletionStage<AlterPartitionReassignmentsResponseData> alter(
             AlterPartitionReassignmentsRequestData request, KafkaCall call) {
         var targets = new LinkedHashMap<RequestedPartition, List<Integer>>();
         var errors = new HashMap<RequestedPartition, KafkaAdminError>();
-        var topics = node.image().topics();
+        var view = node.metadata().view(call.caller());
         for (var topic : request.topics()) {
             int count =
-                    topics.topic(topic.name()).map(found -> found.partitions().size()).orElse(0);
+                    view.findTopic(topic.name()).map(found -> found.partitions().size()).orElse(0);
             for (var partition : topic.partitions()) {
                 var key = key(topic, partition);
                 var replicas = partition.replicas();

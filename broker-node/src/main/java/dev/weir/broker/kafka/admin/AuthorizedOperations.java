@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
+import dev.weir.broker.catalog.MetadataView;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Authorizer.Resource;
 import dev.weir.broker.security.RequestContext;
 
 import java.util.List;
+import java.util.Set;
 
 /// Computes the `authorized_operations` bit sets in Kafka responses, which list the ACL operations
 /// that the caller may perform on a resource (KIP-430).
@@ -26,17 +28,23 @@ public final class AuthorizedOperations {
     private AuthorizedOperations() {}
 
     /// Returns the bit set of the operations that the caller may perform on the cluster (KIP-430).
-    public static int ofCluster(AccessControl access, RequestContext caller) {
-        return bits(
-                access,
-                caller,
-                new Resource.Cluster(),
-                List.of(Operation.CREATE, Operation.ALTER, Operation.DESCRIBE, Operation.WRITE));
+    public static int ofCluster(MetadataView view) {
+        var allowed = view.authorizedOperations(new Resource.Cluster());
+        // As in Kafka, a caller that may not describe the cluster learns nothing about it.
+        return allowed.contains(Operation.DESCRIBE)
+                ? bits(allowed, true) & ~(1 << READ | 1 << DELETE)
+                : 0;
     }
 
     /// Returns the bit set of the operations that the caller may perform on a topic (KIP-430).
-    public static int ofTopic(AccessControl access, RequestContext caller, String topic) {
-        return bits(access, caller, new Resource.Topic(topic), List.of(Operation.values()));
+    public static int ofTopic(MetadataView view, String topic) {
+        return bits(view.authorizedOperations(new Resource.Topic(topic)), false);
+    }
+
+    private static int bits(Set<Operation> operations, boolean isCluster) {
+        return operations.stream()
+                .mapToInt(operation -> bits(operation, isCluster))
+                .reduce(0, (a, b) -> a | b);
     }
 
     /// Returns the operations that the caller may perform on a group (KIP-430).

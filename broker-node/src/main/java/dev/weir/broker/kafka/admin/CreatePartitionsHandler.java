@@ -23,15 +23,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /// Handles Kafka's CreatePartitions request, which increases the partition count of topics.
-public final class CreatePartitionsHandler implements KafkaApiHandler<CreatePartitionsRequestData> {
-
-    private final TopicAdminService topics;
-    private final KafkaClusterView node;
-
-    public CreatePartitionsHandler(TopicAdminService topics, KafkaClusterView node) {
-        this.topics = topics;
-        this.node = node;
-    }
+record CreatePartitionsHandler(TopicAdminService topics, KafkaClusterView node)
+        implements KafkaApiHandler<CreatePartitionsRequestData> {
 
     @Override
     public void handle(CreatePartitionsRequestData request, KafkaCall call) {
@@ -54,7 +47,8 @@ public final class CreatePartitionsHandler implements KafkaApiHandler<CreatePart
                     topic,
                     KafkaAdminError.invalid("the topic appears more than once in the request"));
         }
-        if (topic.count() < 1 && node.image().topics().topic(topic.name()).isPresent()) {
+        var existing = node.metadata().view(call.caller()).findTopic(topic.name());
+        if (topic.count() < 1 && existing.isPresent()) {
             return reject(
                     topic,
                     new KafkaAdminError(
@@ -68,11 +62,7 @@ public final class CreatePartitionsHandler implements KafkaApiHandler<CreatePart
                                 .map(CreatePartitionsAssignment::brokerIds)
                                 .toList();
         // The service reports an unknown topic or a lower count first, as Kafka does.
-        var error =
-                node.image()
-                        .topics()
-                        .topic(topic.name())
-                        .flatMap(found -> findCountError(topic, found.partitions().size()));
+        var error = existing.flatMap(found -> findCountError(topic, found.partitions().size()));
         var requested =
                 new AlterRequest(
                         OptionalInt.of(topic.count()),

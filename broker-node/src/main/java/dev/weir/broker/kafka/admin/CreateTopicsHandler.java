@@ -2,13 +2,12 @@
 package dev.weir.broker.kafka.admin;
 
 import dev.weir.broker.admin.AdminServices;
-import dev.weir.broker.admin.CommittedCommandResult;
 import dev.weir.broker.admin.TopicAdminService.NewTopic;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaUuids;
-import dev.weir.metadata.controller.core.CommandResult.TopicCreatedOrAltered;
+import dev.weir.broker.metadata.TopicMetadata;
 
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
@@ -27,20 +26,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 
 /// Handles Kafka's CreateTopics request.
-public final class CreateTopicsHandler implements KafkaApiHandler<CreateTopicsRequestData> {
+record CreateTopicsHandler(AdminServices adminServices, KafkaClusterView node)
+        implements KafkaApiHandler<CreateTopicsRequestData> {
 
     /// The partition count or replication factor that requests the cluster's default.
     private static final int USE_DEFAULT = -1;
 
     private static final String METADATA_TOPIC = "__cluster_metadata";
-
-    private final AdminServices adminServices;
-    private final KafkaClusterView node;
-
-    public CreateTopicsHandler(AdminServices adminServices, KafkaClusterView node) {
-        this.node = node;
-        this.adminServices = adminServices;
-    }
 
     @Override
     public void handle(CreateTopicsRequestData request, KafkaCall call) {
@@ -93,7 +85,7 @@ public final class CreateTopicsHandler implements KafkaApiHandler<CreateTopicsRe
         return adminServices
                 .topics()
                 .create(newTopic(topic, configs, request.validateOnly()), caller)
-                .thenApply(created -> result(created, configs));
+                .thenApply(created -> result(created.topic(), configs));
     }
 
     /// Checks the parts of an assignment that exist only in Kafka's request format.
@@ -138,15 +130,13 @@ public final class CreateTopicsHandler implements KafkaApiHandler<CreateTopicsRe
         return requested == USE_DEFAULT ? OptionalInt.empty() : OptionalInt.of(requested);
     }
 
-    private CreatableTopicResult result(
-            CommittedCommandResult<TopicCreatedOrAltered> created, Map<String, String> overrides) {
-        var partitions = created.result().partitions();
-        int replicas = partitions.getFirst().replicationFactor();
+    private CreatableTopicResult result(TopicMetadata topic, Map<String, String> overrides) {
+        int replicas = topic.replicationFactor();
         return new CreatableTopicResult()
-                .setName(created.result().name())
-                .setTopicId(KafkaUuids.toKafka(created.result().topicId()))
+                .setName(topic.name())
+                .setTopicId(KafkaUuids.toKafka(topic.topicId()))
                 .setErrorMessage(null)
-                .setNumPartitions(partitions.size())
+                .setNumPartitions(topic.partitions().size())
                 .setReplicationFactor((short) replicas)
                 .setConfigs(configs(overrides, replicas));
     }

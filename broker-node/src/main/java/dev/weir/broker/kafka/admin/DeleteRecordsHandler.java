@@ -25,13 +25,8 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
 /// Handles Kafka's DeleteRecords request, which deletes a partition's records below a given offset.
-public final class DeleteRecordsHandler implements KafkaApiHandler<DeleteRecordsRequestData> {
-
-    private final DeleteRecordsService records;
-
-    public DeleteRecordsHandler(DeleteRecordsService records) {
-        this.records = records;
-    }
+record DeleteRecordsHandler(DeleteRecordsService records)
+        implements KafkaApiHandler<DeleteRecordsRequestData> {
 
     /// The request for one partition and its entry in the response.
     private record PartitionDeletion(

@@ -20,16 +20,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /// Handles Kafka's DeleteTopics request, by topic name or id.
-public final class DeleteTopicsHandler implements KafkaApiHandler<DeleteTopicsRequestData> {
+record DeleteTopicsHandler(TopicAdminService topics)
+        implements KafkaApiHandler<DeleteTopicsRequestData> {
 
     /// Earlier versions carry only names, in a separate list.
     private static final int VERSION_WITH_IDS = 6;
-
-    private final TopicAdminService topics;
-
-    public DeleteTopicsHandler(TopicAdminService topics) {
-        this.topics = topics;
-    }
 
     @Override
     public void handle(DeleteTopicsRequestData request, KafkaCall call) {

@@ -4,13 +4,13 @@ package dev.weir.broker.kafka.admin;
 import static dev.weir.broker.group.GroupCoordinator.OFFSETS_TOPIC;
 
 import dev.weir.broker.admin.EffectiveConfigValue;
+import dev.weir.broker.catalog.MetadataView;
 import dev.weir.broker.group.classic.core.ClassicGroupSettings;
 import dev.weir.broker.group.core.GroupCoordinatorSettings;
 import dev.weir.metadata.config.ConfigKey;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.ConfigResolver.Source;
 import dev.weir.metadata.config.GroupConfigKeys;
-import dev.weir.metadata.image.ClusterImage;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +30,7 @@ final class DerivedBrokerConfigs {
     private record Converted(String name, String key, TimeUnit unit) {}
 
     private record Computed(
-            String name, KafkaConfigType type, ToLongFunction<ClusterImage> value) {}
+            String name, KafkaConfigType type, ToLongFunction<MetadataView> value) {}
 
     private static final List<Converted> CONVERTED =
             List.of(
@@ -79,7 +79,7 @@ final class DerivedBrokerConfigs {
                     new Computed(
                             "offsets.topic.replication.factor",
                             KafkaConfigType.SHORT,
-                            OFFSETS_TOPIC::replicationFactor));
+                            MetadataView::offsetsReplicationFactor));
 
     private DerivedBrokerConfigs() {}
 
@@ -91,7 +91,7 @@ final class DerivedBrokerConfigs {
     /// Returns the entries for one broker.
     ///
     /// @param values the broker's configuration, by Weir's key
-    static List<Entry> of(Map<String, EffectiveConfigValue> values, ClusterImage image) {
+    static List<Entry> of(Map<String, EffectiveConfigValue> values, MetadataView view) {
         var entries = new ArrayList<Entry>();
         for (var converted : CONVERTED) {
             var millis = values.get(converted.key());
@@ -100,7 +100,7 @@ final class DerivedBrokerConfigs {
             }
         }
         for (var computed : COMPUTED) {
-            var text = Long.toString(computed.value().applyAsLong(image));
+            var text = Long.toString(computed.value().applyAsLong(view));
             entries.add(
                     new Entry(
                             computed.type(),

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
+import dev.weir.broker.catalog.BrokerMetadata;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaClusterView.Broker;
-import dev.weir.broker.security.AccessControl;
-import dev.weir.metadata.image.BrokerState;
 
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
@@ -15,20 +14,13 @@ import org.apache.kafka.common.protocol.Errors;
 
 /// Handles Kafka's DescribeCluster request, which returns the cluster id and the brokers. Each node
 /// reports itself as the controller.
-public final class DescribeClusterHandler implements KafkaApiHandler<DescribeClusterRequestData> {
+record DescribeClusterHandler(KafkaClusterView node)
+        implements KafkaApiHandler<DescribeClusterRequestData> {
 
     /// The endpoint type of brokers (KIP-919), which is the only one that Weir serves.
     private static final byte BROKER_ENDPOINT_TYPE = 1;
 
     private static final byte CONTROLLER_ENDPOINT_TYPE = 2;
-
-    private final KafkaClusterView node;
-    private final AccessControl access;
-
-    public DescribeClusterHandler(KafkaClusterView node, AccessControl access) {
-        this.node = node;
-        this.access = access;
-    }
 
     @Override
     public void handle(DescribeClusterRequestData request, KafkaCall call) {
@@ -53,19 +45,13 @@ public final class DescribeClusterHandler implements KafkaApiHandler<DescribeClu
                         .setEndpointType(BROKER_ENDPOINT_TYPE);
         if (request.includeClusterAuthorizedOperations()) {
             response.setClusterAuthorizedOperations(
-                    AuthorizedOperations.ofCluster(access, call.caller()));
+                    AuthorizedOperations.ofCluster(node.metadata().view(call.caller())));
         }
         node.brokers().forEach(broker -> response.brokers().add(describe(broker)));
         if (request.includeFencedBrokers() && !node.isGateway()) {
-            node.image().brokers().all().stream()
-                    .filter(BrokerState::isFenced)
-                    .map(BrokerState::registration)
-                    .map(
-                            fenced ->
-                                    new Broker(
-                                            fenced.nodeId(),
-                                            fenced.clientEndpoint(),
-                                            fenced.rack()))
+            node.metadata().brokers().values().stream()
+                    .filter(BrokerMetadata::isFenced)
+                    .map(Broker::of)
                     .forEach(fenced -> response.brokers().add(describe(fenced).setIsFenced(true)));
         }
         call.respond(response);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.admin.ConfigAdminService;
 import dev.weir.broker.admin.EffectiveConfigValue;
+import dev.weir.broker.catalog.MetadataView;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
@@ -25,15 +25,8 @@ import java.util.stream.Collectors;
 
 /// Handles `DescribeConfigs`: returns the configuration of topics, brokers and groups, using
 /// Kafka's key names.
-public final class DescribeConfigsHandler implements KafkaApiHandler<DescribeConfigsRequestData> {
-
-    private final ConfigAdminService configs;
-    private final KafkaClusterView node;
-
-    public DescribeConfigsHandler(ConfigAdminService configs, KafkaClusterView node) {
-        this.configs = configs;
-        this.node = node;
-    }
+record DescribeConfigsHandler(KafkaClusterView node)
+        implements KafkaApiHandler<DescribeConfigsRequestData> {
 
     @Override
     public void handle(DescribeConfigsRequestData request, KafkaCall call) {
@@ -42,7 +35,8 @@ public final class DescribeConfigsHandler implements KafkaApiHandler<DescribeCon
                                 CompletableFuture.completedStage(describe(resource, request, call)),
                         (resource, error) ->
                                 result(resource)
-                                        .setErrorCode(error.code())
+                                        .setErrorCode(
+                                                error.forResource(resource.resourceType()).code())
                                         .setErrorMessage(error.message()))
                 .executeAndRespond(
                         call,
@@ -60,17 +54,17 @@ public final class DescribeConfigsHandler implements KafkaApiHandler<DescribeCon
     private DescribeConfigsResult describe(
             DescribeConfigsResource resource, DescribeConfigsRequestData request, KafkaCall call) {
         var target = new KafkaConfigResource(resource.resourceType(), resource.resourceName());
-        var values = configs.describe(target.scope(node), call.caller()).values();
+        var view = node.metadata().view(call.caller());
+        var values = view.configs(target.scope(node));
         var entries =
                 switch (target.type()) {
                     case KafkaConfigResource.TOPIC -> ofTopic(values);
                     case KafkaConfigResource.GROUP -> ofGroup(values);
-                    default -> ofBroker(values);
+                    default -> ofBroker(values, view);
                 };
         if (target.type() == KafkaConfigResource.BROKER && target.name().isEmpty()) {
             // The default broker resource has only the values that were set on it.
-            entries.removeIf(
-                    entry -> entry.configSource() != KafkaConfigSources.of(Source.CLUSTER));
+            entries.removeIf(entry -> entry.configSource() != sourceId(Source.CLUSTER));
         }
         var requested = resource.configurationKeys();
         if (requested != null && !requested.isEmpty()) {
@@ -129,7 +123,8 @@ public final class DescribeConfigsHandler implements KafkaApiHandler<DescribeCon
         return entries;
     }
 
-    private List<DescribeConfigsResourceResult> ofBroker(List<EffectiveConfigValue> values) {
+    private static List<DescribeConfigsResourceResult> ofBroker(
+            List<EffectiveConfigValue> values, MetadataView view) {
         var entries = new ArrayList<DescribeConfigsResourceResult>();
         var byName = byName(values);
         for (var mapping : KafkaBrokerConfigs.all()) {
@@ -151,7 +146,7 @@ public final class DescribeConfigsHandler implements KafkaApiHandler<DescribeCon
             }
             entries.add(entry.setReadOnly(!mapping.isDynamic()));
         }
-        for (var derived : DerivedBrokerConfigs.of(byName, node.image())) {
+        for (var derived : DerivedBrokerConfigs.of(byName, view)) {
             var name = derived.value().name();
             entries.add(entry(name, derived.type(), derived.value(), name).setReadOnly(true));
         }
@@ -195,38 +190,33 @@ public final class DescribeConfigsHandler implements KafkaApiHandler<DescribeCon
                                         ? name
                                         : brokerKey)
                         .setValue(value.value())
-                        .setSource(KafkaConfigSources.of(value.source())));
+                        .setSource(sourceId(value.source())));
         if (value.source() != Source.DEFAULT) {
             synonyms.add(
                     new DescribeConfigsSynonym()
                             .setName(brokerKey)
                             .setValue(value.defaultValue())
-                            .setSource(KafkaConfigSources.of(Source.DEFAULT)));
+                            .setSource(sourceId(Source.DEFAULT)));
         }
         return new DescribeConfigsResourceResult()
                 .setName(name)
                 .setValue(value.value())
-                .setConfigSource(KafkaConfigSources.of(value.source()))
+                .setConfigSource(sourceId(value.source()))
                 .setSynonyms(synonyms)
                 .setConfigType(type.id())
                 .setDocumentation(value.description());
     }
 
     /// Maps the source of a configuration value (topic, broker, file, default and so on) to Kafka's
-    /// `ConfigSource` id. Stateless.
-    private static final class KafkaConfigSources {
-
-        private KafkaConfigSources() {}
-
-        static byte of(Source source) {
-            return switch (source) {
-                case TOPIC -> 1;
-                case BROKER -> 2;
-                case CLUSTER -> 3;
-                case FILE -> 4;
-                case DEFAULT -> 5;
-                case GROUP -> 8;
-            };
-        }
+    /// `ConfigSource` id.
+    private static byte sourceId(Source source) {
+        return switch (source) {
+            case TOPIC -> 1;
+            case BROKER -> 2;
+            case CLUSTER -> 3;
+            case FILE -> 4;
+            case DEFAULT -> 5;
+            case GROUP -> 8;
+        };
     }
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.admin.QuorumProgressService;
-import dev.weir.broker.admin.QuorumProgressService.Description;
+import dev.weir.broker.catalog.QuorumProgressService;
+import dev.weir.broker.catalog.QuorumProgressService.Description;
 import dev.weir.broker.config.HostPort;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
@@ -23,7 +23,8 @@ import java.util.List;
 
 /// Handles `DescribeQuorum` (KIP-595, KIP-836): the voters and observers of the metadata quorum
 /// with their replication progress. Any node returns the leader's view.
-public final class DescribeQuorumHandler implements KafkaApiHandler<DescribeQuorumRequestData> {
+record DescribeQuorumHandler(QuorumProgressService quorum)
+        implements KafkaApiHandler<DescribeQuorumRequestData> {
 
     private static final String METADATA_TOPIC = "__cluster_metadata";
 
@@ -32,25 +33,18 @@ public final class DescribeQuorumHandler implements KafkaApiHandler<DescribeQuor
     /// The first version whose response includes directory ids and voter endpoints.
     private static final int FIRST_WITH_NODES = 2;
 
-    private final QuorumProgressService quorum;
-
-    public DescribeQuorumHandler(QuorumProgressService quorum) {
-        this.quorum = quorum;
-    }
-
     @Override
     public void handle(DescribeQuorumRequestData request, KafkaCall call) {
         if (!isForMetadataLog(request)) {
             call.respond(unknownPartitions(request));
             return;
         }
-        new AdminBatch<DescribeQuorumRequestData, DescribeQuorumResponseData>(
-                        _ ->
-                                quorum.describe(call.caller())
-                                        .thenApply(
-                                                described -> response(described, call.version())),
-                        (_, error) -> error(error))
-                .executeAndRespond(call, List.of(request), List::getFirst);
+        AdminBatch.executeOnCluster(
+                call,
+                () ->
+                        quorum.describe(call.caller())
+                                .thenApply(found -> response(found, call.version())),
+                DescribeQuorumHandler::error);
     }
 
     private static boolean isForMetadataLog(DescribeQuorumRequestData request) {

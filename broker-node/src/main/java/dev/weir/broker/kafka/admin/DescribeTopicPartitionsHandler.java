@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
+import dev.weir.broker.catalog.MetadataView;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.kafka.KafkaUuids;
-import dev.weir.broker.security.AccessControl;
-import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.metadata.TopicMetadata;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.metadata.common.TopicNameValidator;
-import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.PartitionState;
 
 import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
@@ -24,32 +22,26 @@ import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.Descr
 import org.apache.kafka.common.protocol.Errors;
 
 import java.util.List;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
 /// Handles `DescribeTopicPartitions` (KIP-966): returns topics and their partitions, sorted by
 /// topic name and paginated with a cursor.
-public final class DescribeTopicPartitionsHandler
+record DescribeTopicPartitionsHandler(KafkaClusterView node)
         implements KafkaApiHandler<DescribeTopicPartitionsRequestData> {
 
     /// The maximum number of partitions in a response, the same as Kafka's default.
     private static final int MAX_PARTITIONS = 2_000;
 
-    private final KafkaClusterView node;
-    private final AccessControl access;
-
-    public DescribeTopicPartitionsHandler(KafkaClusterView node, AccessControl access) {
-        this.node = node;
-        this.access = access;
-    }
-
     @Override
     public void handle(DescribeTopicPartitionsRequestData request, KafkaCall call) {
-        var image = node.image();
+        var view = node.metadata().view(call.caller());
+        var unfenced = KafkaClusterView.unfenced(view);
         var response = new DescribeTopicPartitionsResponseData();
         int remaining = Math.clamp(request.responsePartitionLimit(), 1, MAX_PARTITIONS);
         var cursor = request.cursor();
-        var names = names(request, image, call);
+        var names = names(request, view);
         if (cursor != null
                 && (cursor.partitionIndex() < 0
                         || (!request.topics().isEmpty() && !names.contains(cursor.topicName())))) {
@@ -70,17 +62,17 @@ public final class DescribeTopicPartitionsHandler
                 if (order < 0) {
                     continue;
                 }
-                from = order == 0 ? Math.min(cursor.partitionIndex(), count(image, name)) : 0;
+                from = order == 0 ? Math.min(cursor.partitionIndex(), count(view, name)) : 0;
             }
             if (remaining == 0) {
                 response.setNextCursor(new Cursor().setTopicName(name).setPartitionIndex(0));
                 break;
             }
-            var topic = topic(image, name, from, remaining, call);
+            var topic = topic(view, name, from, remaining, unfenced);
             response.topics().add(topic);
             remaining -= topic.partitions().size();
             int next = from + topic.partitions().size();
-            if (remaining == 0 && next < count(image, name)) {
+            if (remaining == 0 && next < count(view, name)) {
                 response.setNextCursor(new Cursor().setTopicName(name).setPartitionIndex(next));
                 break;
             }
@@ -88,43 +80,35 @@ public final class DescribeTopicPartitionsHandler
         call.respond(response);
     }
 
-    private SortedSet<String> names(
-            DescribeTopicPartitionsRequestData request, ClusterImage image, KafkaCall call) {
+    private static SortedSet<String> names(
+            DescribeTopicPartitionsRequestData request, MetadataView view) {
         var names = new TreeSet<String>();
         if (request.topics().isEmpty()) {
-            image.topics().all().stream()
-                    .map(TopicImage::name)
-                    .filter(name -> access.mayDescribeTopic(call.caller(), name))
-                    .forEach(names::add);
+            view.topics().stream().map(TopicMetadata::name).forEach(names::add);
         } else {
             request.topics().stream().map(TopicRequest::name).forEach(names::add);
         }
         return names;
     }
 
-    private static int count(ClusterImage image, String name) {
-        return image.topics().topic(name).map(topic -> topic.partitions().size()).orElse(0);
+    private static int count(MetadataView view, String name) {
+        return view.findTopic(name).map(topic -> topic.partitions().size()).orElse(0);
     }
 
     private DescribeTopicPartitionsResponseTopic topic(
-            ClusterImage image, String name, int from, int limit, KafkaCall call) {
+            MetadataView view, String name, int from, int limit, Set<Integer> unfenced) {
         var response =
                 new DescribeTopicPartitionsResponseTopic()
                         .setName(name)
                         .setIsInternal(TopicNameValidator.isInternal(name))
-                        .setTopicAuthorizedOperations(
-                                AuthorizedOperations.ofTopic(access, call.caller(), name));
+                        .setTopicAuthorizedOperations(AuthorizedOperations.ofTopic(view, name));
         try {
-            var topic =
-                    access.resolveTopic(
-                            image,
-                            new RequestedTopic.ByName(name),
-                            call.caller(),
-                            Operation.DESCRIBE);
+            var topic = view.topic(new RequestedTopic.ByName(name));
             response.setTopicId(KafkaUuids.toKafka(topic.topicId()));
             int end = Math.min(topic.partitions().size(), from + limit);
             for (int index = from; index < end; index++) {
-                response.partitions().add(partition(index, topic.partitions().get(index)));
+                response.partitions()
+                        .add(partition(index, topic.partitions().get(index), unfenced));
             }
         } catch (ApiException e) {
             response.setErrorCode(KafkaErrors.of(e.error().reason()).code());
@@ -132,8 +116,9 @@ public final class DescribeTopicPartitionsHandler
         return response;
     }
 
-    private DescribeTopicPartitionsResponsePartition partition(int index, PartitionState state) {
-        var view = node.partition(state);
+    private DescribeTopicPartitionsResponsePartition partition(
+            int index, PartitionState state, Set<Integer> unfenced) {
+        var view = node.partition(state, unfenced);
         return new DescribeTopicPartitionsResponsePartition()
                 .setErrorCode(view.error().code())
                 .setPartitionIndex(index)

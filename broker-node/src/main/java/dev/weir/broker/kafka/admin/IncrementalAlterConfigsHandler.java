@@ -18,14 +18,8 @@ import java.util.concurrent.CompletionStage;
 
 /// Handles `IncrementalAlterConfigs` (KIP-339): changes individual configuration keys. The changes
 /// to each resource are applied atomically.
-final class IncrementalAlterConfigsHandler
+record IncrementalAlterConfigsHandler(KafkaConfigAlterer alterer)
         implements KafkaApiHandler<IncrementalAlterConfigsRequestData> {
-
-    private final KafkaConfigAlterer alterer;
-
-    IncrementalAlterConfigsHandler(KafkaConfigAlterer alterer) {
-        this.alterer = alterer;
-    }
 
     @Override
     public void handle(IncrementalAlterConfigsRequestData request, KafkaCall call) {
@@ -33,7 +27,8 @@ final class IncrementalAlterConfigsHandler
                         resource -> alter(resource, request, call),
                         (resource, error) ->
                                 response(resource)
-                                        .setErrorCode(error.code())
+                                        .setErrorCode(
+                                                error.forResource(resource.resourceType()).code())
                                         .setErrorMessage(error.message()))
                 .executeAndRespond(
                         call,

@@ -2,15 +2,11 @@
 package dev.weir.broker.kafka.admin;
 
 import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.error.InternalErrors;
+import dev.weir.broker.error.Failures;
 import dev.weir.broker.kafka.KafkaErrors;
 
 import org.apache.kafka.common.protocol.Errors;
-
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.RejectedExecutionException;
 
 /// The Kafka error code and message for one failed item of an admin request.
 ///
@@ -20,18 +16,7 @@ record KafkaAdminError(Errors error, String message) {
     /// Converts an exception from a service call, unwrapping any `CompletionException`. Unexpected
     /// exceptions are logged and reported as internal errors.
     static KafkaAdminError of(Throwable failure) {
-        var cause = failure;
-        while (cause instanceof CompletionException && cause.getCause() != null) {
-            cause = cause.getCause();
-        }
-        if (cause instanceof ApiException rejection) {
-            return of(rejection.error());
-        }
-        if (cause instanceof RejectedExecutionException) {
-            return new KafkaAdminError(
-                    Errors.REQUEST_TIMED_OUT, "too many concurrent requests; retry later");
-        }
-        return of(InternalErrors.logAndConvert("the admin request", cause));
+        return of(Failures.toError("the admin request", failure));
     }
 
     /// Translates a service error for an admin API. Overload, which includes a deadline that passed
@@ -59,6 +44,14 @@ record KafkaAdminError(Errors error, String message) {
         return error == Errors.TOPIC_AUTHORIZATION_FAILED
                 ? new KafkaAdminError(Errors.CLUSTER_AUTHORIZATION_FAILED, message)
                 : this;
+    }
+
+    /// Returns this error for a configuration resource, whose type determines the code of a denial.
+    KafkaAdminError forResource(byte type) {
+        if (type == KafkaConfigResource.GROUP && error == Errors.TOPIC_AUTHORIZATION_FAILED) {
+            return new KafkaAdminError(Errors.GROUP_AUTHORIZATION_FAILED, message);
+        }
+        return type == KafkaConfigResource.BROKER ? asClusterError() : this;
     }
 
     /// Returns this error for a request that only looks topics up, for which an invalid name is

@@ -86,7 +86,7 @@ record KafkaConfigAlterer(ConfigAdminService configs, KafkaClusterView node) {
                     case Scope.Cluster _ -> Source.CLUSTER;
                 };
         var values = new TreeMap<String, Optional<String>>();
-        configs.describe(scope, caller).values().stream()
+        node.metadata().view(caller).configs(scope).stream()
                 .filter(value -> value.source() == ownSource)
                 .forEach(value -> values.put(value.name(), Optional.empty()));
         for (var change : changes) {
@@ -168,7 +168,7 @@ record KafkaConfigAlterer(ConfigAdminService configs, KafkaClusterView node) {
                 changes.stream()
                         .map(Change::operation)
                         .anyMatch(o -> o == Operation.APPEND || o == Operation.SUBTRACT);
-        return isNeeded ? configs.describe(scope, caller).values() : List.of();
+        return isNeeded ? node.metadata().view(caller).configs(scope) : List.of();
     }
 
     /// Returns the Weir key for a Kafka key name. Rejects read-only broker settings.

@@ -41,8 +41,7 @@ record KafkaConfigResource(byte type, String name) {
             if (node.isGateway()) {
                 return node.nodeId();
             }
-            if (node.image().brokers().all().stream()
-                    .noneMatch(broker -> broker.registration().nodeId() == id)) {
+            if (!node.metadata().brokers().containsKey(id)) {
                 throw new ApiException(
                         ApiError.badField(
                                 "resource name",

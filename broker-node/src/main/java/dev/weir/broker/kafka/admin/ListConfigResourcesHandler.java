@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
+import dev.weir.broker.catalog.MetadataView;
+import dev.weir.broker.error.ApiException;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaClusterView.Broker;
-import dev.weir.broker.security.AccessControl;
-import dev.weir.metadata.image.TopicImage;
+import dev.weir.broker.metadata.TopicMetadata;
 
 import org.apache.kafka.common.message.ListConfigResourcesRequestData;
 import org.apache.kafka.common.message.ListConfigResourcesResponseData;
@@ -18,7 +19,7 @@ import java.util.stream.Stream;
 
 /// Handles `ListConfigResources` (KIP-1142): lists topics, brokers, and the groups that have
 /// configuration overrides. There are no logger or client metrics resources.
-public final class ListConfigResourcesHandler
+record ListConfigResourcesHandler(KafkaClusterView node)
         implements KafkaApiHandler<ListConfigResourcesRequestData> {
 
     private static final byte LOGGER = 8;
@@ -31,14 +32,6 @@ public final class ListConfigResourcesHandler
                     LOGGER,
                     CLIENT_METRICS,
                     KafkaConfigResource.GROUP);
-
-    private final KafkaClusterView node;
-    private final AccessControl access;
-
-    public ListConfigResourcesHandler(KafkaClusterView node, AccessControl access) {
-        this.node = node;
-        this.access = access;
-    }
 
     @Override
     public void handle(ListConfigResourcesRequestData request, KafkaCall call) {
@@ -53,22 +46,25 @@ public final class ListConfigResourcesHandler
             call.respond(response.setErrorCode(Errors.UNSUPPORTED_VERSION.code()));
             return;
         }
+        MetadataView view;
+        try {
+            view = node.metadata().clusterView(call.caller());
+        } catch (ApiException denied) {
+            call.respond(response.setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code()));
+            return;
+        }
         if (requested.isEmpty() || requested.contains(KafkaConfigResource.TOPIC)) {
-            var names =
-                    node.image().topics().all().stream()
-                            .map(TopicImage::name)
-                            .filter(name -> access.mayDescribeTopic(call.caller(), name));
-            add(response, KafkaConfigResource.TOPIC, names);
+            add(
+                    response,
+                    KafkaConfigResource.TOPIC,
+                    view.topics().stream().map(TopicMetadata::name));
         }
         if (requested.isEmpty() || requested.contains(KafkaConfigResource.BROKER)) {
             var ids = node.brokers().stream().map(Broker::id).map(String::valueOf);
             add(response, KafkaConfigResource.BROKER, ids);
         }
         if (requested.isEmpty() || requested.contains(KafkaConfigResource.GROUP)) {
-            var names =
-                    node.image().configs().groups().stream()
-                            .filter(name -> access.mayDescribeGroup(call.caller(), name));
-            add(response, KafkaConfigResource.GROUP, names);
+            add(response, KafkaConfigResource.GROUP, view.configuredGroups().stream());
         }
         call.respond(response);
     }

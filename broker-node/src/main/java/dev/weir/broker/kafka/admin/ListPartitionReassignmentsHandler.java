@@ -23,25 +23,18 @@ import java.util.function.Predicate;
 
 /// Handles Kafka's ListPartitionReassignments request (KIP-455). A queued reassignment is reported
 /// like a running one. The replicas are node ids even in gateway mode.
-final class ListPartitionReassignmentsHandler
+record ListPartitionReassignmentsHandler(ReassignmentService reassignments)
         implements KafkaApiHandler<ListPartitionReassignmentsRequestData> {
-    private final ReassignmentService reassignments;
-
-    ListPartitionReassignmentsHandler(ReassignmentService reassignments) {
-        this.reassignments = reassignments;
-    }
 
     @Override
     public void handle(ListPartitionReassignmentsRequestData request, KafkaCall call) {
-        new AdminBatch<
-                        ListPartitionReassignmentsRequestData,
-                        ListPartitionReassignmentsResponseData>(
-                        _ -> CompletableFuture.completedStage(list(request, call)),
-                        (_, error) ->
-                                new ListPartitionReassignmentsResponseData()
-                                        .setErrorCode(error.asClusterError().code())
-                                        .setErrorMessage(error.message()))
-                .executeAndRespond(call, List.of(request), List::getFirst);
+        AdminBatch.executeOnCluster(
+                call,
+                () -> CompletableFuture.completedStage(list(request, call)),
+                error ->
+                        new ListPartitionReassignmentsResponseData()
+                                .setErrorCode(error.code())
+                                .setErrorMessage(error.message()));
     }
 
     private ListPartitionReassignmentsResponseData list(

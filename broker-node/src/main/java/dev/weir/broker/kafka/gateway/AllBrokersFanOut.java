@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.gateway;
 
+import dev.weir.broker.catalog.BrokerMetadata;
 import dev.weir.broker.kafka.KafkaCall;
-import dev.weir.metadata.image.BrokerState;
 
 import java.util.Map;
 import java.util.function.BiConsumer;
@@ -17,7 +17,7 @@ record AllBrokersFanOut<Q, R>(GatewayRouter nodes, BiConsumer<R, R> merger)
     @Override
     public Map<Integer, Q> split(Q request, KafkaCall call) {
         return nodes.cluster().liveBrokers().stream()
-                .collect(Collectors.toMap(BrokerState::nodeId, _ -> request));
+                .collect(Collectors.toMap(BrokerMetadata::nodeId, _ -> request));
     }
 
     @Override

@@ -3,11 +3,11 @@ package dev.weir.broker.kafka.records;
 
 import dev.weir.broker.admin.TopicAdminService;
 import dev.weir.broker.admin.TopicAdminService.NewTopic;
+import dev.weir.broker.catalog.MetadataView;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.common.TopicNameValidator;
-import dev.weir.metadata.image.ClusterImage;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,15 +36,16 @@ public record AutoTopicCreator(TopicAdminService topics, boolean isEnabled) {
     private static final int MAX_TOPICS_PER_REQUEST = 100;
 
     /// Creates the missing topics and runs `callback` when every creation has finished or failed. A
-    /// topic that could not be created is then reported as unknown.
+    /// topic that could not be created is then reported as unknown. As in Kafka, a topic that the
+    /// caller may not describe is not created.
     ///
     /// @param names the requested names; `null` for a topic that is requested by id
     void create(
             Collection<@Nullable String> names,
-            ClusterImage image,
+            MetadataView view,
             KafkaCall call,
             Runnable callback) {
-        var missing = isEnabled ? missing(names, image) : List.<String>of();
+        var missing = isEnabled ? missing(names, view) : List.<String>of();
         if (missing.isEmpty()) {
             callback.run();
             return;
@@ -60,11 +61,11 @@ public record AutoTopicCreator(TopicAdminService topics, boolean isEnabled) {
                 });
     }
 
-    private static List<String> missing(Collection<@Nullable String> names, ClusterImage image) {
+    private static List<String> missing(Collection<@Nullable String> names, MetadataView view) {
         return names.stream()
                 .filter(name -> name != null && TopicNameValidator.validate(name).isEmpty())
                 .filter(name -> !TopicNameValidator.isInternal(name))
-                .filter(name -> image.topics().topic(name).isEmpty())
+                .filter(view::isMissing)
                 .distinct()
                 .limit(MAX_TOPICS_PER_REQUEST)
                 .toList();
@@ -73,19 +74,14 @@ public record AutoTopicCreator(TopicAdminService topics, boolean isEnabled) {
     private CompletableFuture<?> create(String name, RequestContext caller) {
         var newTopic =
                 new NewTopic(name, OptionalInt.empty(), OptionalInt.empty(), Map.of(), false);
-        try {
-            return topics.create(newTopic, caller)
-                    .handle(
-                            (created, failure) -> {
-                                if (failure != null) {
-                                    LOG.debug("Failed to auto-create topic {}", name, failure);
-                                }
-                                return created;
-                            })
-                    .toCompletableFuture();
-        } catch (RuntimeException rejected) {
-            LOG.debug("Failed to auto-create topic {}", name, rejected);
-            return CompletableFuture.completedFuture(null);
-        }
+        return CompletableFuture.completedFuture(newTopic)
+                .thenCompose(topic -> topics.create(topic, caller))
+                .handle(
+                        (_, failure) -> {
+                            if (failure != null) {
+                                LOG.debug("Failed to auto-create topic {}", name, failure);
+                            }
+                            return name;
+                        });
     }
 }

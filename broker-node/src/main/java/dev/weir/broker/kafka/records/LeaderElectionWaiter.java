@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.records;
 
+import dev.weir.broker.catalog.MetadataView;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaUuids;
+import dev.weir.broker.metadata.TopicMetadata;
 import dev.weir.mailbox.StreamTimer;
-import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.PartitionState;
 
 import org.apache.kafka.common.Uuid;
@@ -15,8 +15,10 @@ import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.IntPredicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /// Delays a `Metadata` response for up to one second while a requested partition is electing a new
@@ -42,36 +44,17 @@ public record LeaderElectionWaiter(KafkaClusterView node, IntPredicate isLost, S
     /// replica that could take over, or after one second. After a wait, the callback runs on the
     /// connection's event loop.
     void awaitLeaders(MetadataRequestData request, KafkaCall call, Runnable callback) {
-        var topics = request.topics();
-        if (node.isGateway() || topics == null || countPartitions(topics) > MAX_PARTITIONS) {
+        if (node.isGateway() || request.topics() == null) {
             callback.run();
-            return;
+        } else {
+            poll(request, call, StreamTimer.nowMs() + MAX_WAIT_MS, callback);
         }
-        poll(request, call, StreamTimer.nowMs() + MAX_WAIT_MS, callback);
-    }
-
-    /// Counts the requested partitions. An unknown topic counts as one, because it is also looked
-    /// up.
-    private long countPartitions(List<MetadataRequestTopic> topics) {
-        var image = node.image();
-        return topics.stream()
-                .mapToLong(
-                        requested ->
-                                find(image, requested)
-                                        .map(topic -> topic.partitions().size())
-                                        .orElse(1))
-                .sum();
     }
 
     private void poll(
             MetadataRequestData request, KafkaCall call, long deadlineMs, Runnable callback) {
-        var image = node.image();
-        boolean isElecting =
-                request.topics().stream()
-                        .flatMap(requested -> find(image, requested).stream())
-                        .flatMap(topic -> topic.partitions().stream())
-                        .anyMatch(this::isElectionPending);
-        if (!isElecting || StreamTimer.nowMs() >= deadlineMs) {
+        if (StreamTimer.nowMs() >= deadlineMs
+                || !isElecting(request.topics(), node.metadata().view(call.caller()))) {
             callback.run();
             return;
         }
@@ -87,22 +70,35 @@ public record LeaderElectionWaiter(KafkaClusterView node, IntPredicate isLost, S
         }
     }
 
-    private boolean isElectionPending(PartitionState state) {
-        var leader = state.leader();
-        return (leader.isEmpty() || isUnavailable(leader.getAsInt()))
-                && Stream.concat(state.isr().stream(), state.elr().stream())
-                        .anyMatch(member -> !isUnavailable(member));
-    }
-
-    private boolean isUnavailable(int member) {
-        return !node.isLive(member) || (member != node.nodeId() && isLost.test(member));
-    }
-
-    private static Optional<TopicImage> find(ClusterImage image, MetadataRequestTopic requested) {
-        var name = requested.name();
-        if (!Uuid.ZERO_UUID.equals(requested.topicId())) {
-            return image.topics().topic(KafkaUuids.toJava(requested.topicId()));
+    /// Ignores the topics that the caller may not describe, because a delay would reveal them.
+    private boolean isElecting(List<MetadataRequestTopic> topics, MetadataView view) {
+        var available =
+                KafkaClusterView.unfenced(view).stream()
+                        .filter(id -> id == node.nodeId() || !isLost.test(id))
+                        .collect(Collectors.toSet());
+        boolean isElecting = false;
+        int count = 0;
+        for (var requested : topics) {
+            var partitions = find(view, requested).map(TopicMetadata::partitions).orElse(List.of());
+            // An unknown topic counts as one partition, because it is also looked up.
+            count += Math.max(1, partitions.size());
+            if (count > MAX_PARTITIONS) {
+                return false;
+            }
+            isElecting |= partitions.stream().anyMatch(state -> isElecting(state, available));
         }
-        return name == null ? Optional.empty() : image.topics().topic(name);
+        return isElecting;
+    }
+
+    private static boolean isElecting(PartitionState state, Set<Integer> available) {
+        return !available.contains(state.leader().orElse(-1))
+                && Stream.concat(state.isr().stream(), state.elr().stream())
+                        .anyMatch(available::contains);
+    }
+
+    private static Optional<TopicMetadata> find(MetadataView view, MetadataRequestTopic requested) {
+        return Uuid.ZERO_UUID.equals(requested.topicId())
+                ? Optional.ofNullable(requested.name()).flatMap(view::findTopic)
+                : view.findTopic(KafkaUuids.toJava(requested.topicId()));
     }
 }

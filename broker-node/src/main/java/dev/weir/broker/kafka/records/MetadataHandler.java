@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.records;
 
+import dev.weir.broker.catalog.MetadataView;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
@@ -8,13 +9,8 @@ import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.kafka.admin.AuthorizedOperations;
-import dev.weir.broker.security.AccessControl;
-import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.metadata.TopicMetadata;
 import dev.weir.broker.security.RequestedTopic;
-import dev.weir.metadata.common.TopicNameValidator;
-import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.image.TopicImage;
-import dev.weir.metadata.record.PartitionState;
 
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.MetadataRequestData;
@@ -25,6 +21,8 @@ import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePart
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
 
+import java.util.Set;
+
 /// Handles `Metadata`: returns the brokers, and the leader, replicas and ISR of each partition of
 /// the requested topics.
 public final class MetadataHandler implements KafkaApiHandler<MetadataRequestData> {
@@ -33,7 +31,7 @@ public final class MetadataHandler implements KafkaApiHandler<MetadataRequestDat
     private static final int NO_NAME_VERSION = 12;
 
     private final KafkaClusterView node;
-    private final AccessControl access;
+
     private final AutoTopicCreator topicCreator;
     private final LeaderElectionWaiter electionWaiter;
 
@@ -43,12 +41,11 @@ public final class MetadataHandler implements KafkaApiHandler<MetadataRequestDat
     /// @param electionWaiter delays responses during leader elections
     public MetadataHandler(
             KafkaClusterView node,
-            AccessControl access,
             AutoTopicCreator topicCreator,
             LeaderElectionWaiter electionWaiter) {
         this.electionWaiter = electionWaiter;
         this.node = node;
-        this.access = access;
+
         this.topicCreator = topicCreator;
     }
 
@@ -67,7 +64,10 @@ public final class MetadataHandler implements KafkaApiHandler<MetadataRequestDat
         if (request.allowAutoTopicCreation() && request.topics() != null) {
             var names = request.topics().stream().map(MetadataRequestTopic::name).toList();
             topicCreator.create(
-                    names, node.image(), call, () -> respondAfterElection(request, call));
+                    names,
+                    node.metadata().view(call.caller()),
+                    call,
+                    () -> respondAfterElection(request, call));
         } else {
             respondAfterElection(request, call);
         }
@@ -93,7 +93,8 @@ public final class MetadataHandler implements KafkaApiHandler<MetadataRequestDat
     }
 
     private void respond(MetadataRequestData request, KafkaCall call) {
-        var image = node.image();
+        var view = node.metadata().view(call.caller());
+        var unfenced = KafkaClusterView.unfenced(view);
         var response =
                 new MetadataResponseData()
                         .setClusterId(node.clusterId())
@@ -109,30 +110,28 @@ public final class MetadataHandler implements KafkaApiHandler<MetadataRequestDat
         }
         var requested = request.topics();
         if (requested == null || (requested.isEmpty() && call.version() == 0)) {
-            image.topics().all().stream()
-                    .filter(topic -> access.mayDescribeTopic(call.caller(), topic.name()))
-                    .map(this::describe)
+            view.topics().stream()
+                    .map(topic -> describe(topic, unfenced))
                     .takeWhile(call::tryReserve)
                     .forEach(response.topics()::add);
         } else {
             // Remove duplicates, because each short name can expand to thousands of partitions.
             requested.stream()
                     .distinct()
-                    .map(topic -> topic(image, topic, call))
+                    .map(topic -> topic(view, topic, unfenced))
                     .takeWhile(call::tryReserve)
                     .forEach(response.topics()::add);
         }
-        addAuthorizedOperations(request, response, call);
+        addAuthorizedOperations(request, response, view);
         call.respond(response);
     }
 
     /// Adds the authorized operations that the request asks for (KIP-430). As in Kafka, they are
     /// also reported for a topic that is requested by name and does not exist.
-    private void addAuthorizedOperations(
-            MetadataRequestData request, MetadataResponseData response, KafkaCall call) {
+    private static void addAuthorizedOperations(
+            MetadataRequestData request, MetadataResponseData response, MetadataView view) {
         if (request.includeClusterAuthorizedOperations()) {
-            response.setClusterAuthorizedOperations(
-                    AuthorizedOperations.ofCluster(access, call.caller()));
+            response.setClusterAuthorizedOperations(AuthorizedOperations.ofCluster(view));
         }
         if (request.includeTopicAuthorizedOperations()) {
             for (var topic : response.topics()) {
@@ -141,14 +140,14 @@ public final class MetadataHandler implements KafkaApiHandler<MetadataRequestDat
                         && error != Errors.UNKNOWN_TOPIC_ID
                         && error != Errors.TOPIC_AUTHORIZATION_FAILED) {
                     topic.setTopicAuthorizedOperations(
-                            AuthorizedOperations.ofTopic(access, call.caller(), topic.name()));
+                            AuthorizedOperations.ofTopic(view, topic.name()));
                 }
             }
         }
     }
 
     private MetadataResponseTopic topic(
-            ClusterImage image, MetadataRequestTopic requested, KafkaCall call) {
+            MetadataView view, MetadataRequestTopic requested, Set<Integer> unfenced) {
         var name = requested.name();
         boolean isById = !Uuid.ZERO_UUID.equals(requested.topicId());
         try {
@@ -156,7 +155,7 @@ public final class MetadataHandler implements KafkaApiHandler<MetadataRequestDat
                     isById
                             ? new RequestedTopic.ById(KafkaUuids.toJava(requested.topicId()))
                             : new RequestedTopic.ByName(name == null ? "" : name);
-            return describe(access.resolveTopic(image, key, call.caller(), Operation.DESCRIBE));
+            return describe(view.topic(key), unfenced);
         } catch (ApiException e) {
             // A request by id carries the default name "". Echoing it would make the Java client
             // take "" for the name of the topic.
@@ -167,20 +166,20 @@ public final class MetadataHandler implements KafkaApiHandler<MetadataRequestDat
         }
     }
 
-    private MetadataResponseTopic describe(TopicImage topic) {
+    private MetadataResponseTopic describe(TopicMetadata topic, Set<Integer> unfenced) {
         var response =
                 new MetadataResponseTopic()
                         .setName(topic.name())
                         .setTopicId(KafkaUuids.toKafka(topic.topicId()))
-                        .setIsInternal(TopicNameValidator.isInternal(topic.name()));
+                        .setIsInternal(topic.isInternal());
         for (int i = 0; i < topic.partitions().size(); i++) {
-            response.partitions().add(partition(i, topic.partitions().get(i)));
+            var state = node.partition(topic.partitions().get(i), unfenced);
+            response.partitions().add(partition(i, state));
         }
         return response;
     }
 
-    private MetadataResponsePartition partition(int index, PartitionState state) {
-        var view = node.partition(state);
+    private static MetadataResponsePartition partition(int index, KafkaClusterView.Partition view) {
         return new MetadataResponsePartition()
                 .setErrorCode(view.error().code())
                 .setPartitionIndex(index)

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.routing;
+package dev.weir.broker.catalog;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.GetServerInfoRequest;
 import dev.weir.api.v1.GetServerInfoResponse;
 import dev.weir.api.v1.MetadataServiceGrpc;
-import dev.weir.broker.limits.FetchMemoryLimiter;
+import dev.weir.broker.catalog.wire.MetadataPeers;
+import dev.weir.broker.net.PeerClient;
+import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.common.Endpoint;
@@ -30,8 +32,8 @@ import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
-/// Tests that [NodeInfoClient] reports the clocks of other nodes to the clock monitor.
-class NodeInfoClientTest {
+/// Tests that [NodeInfoService] reports the clocks of other nodes to the clock monitor.
+class NodeInfoServiceTest {
 
     private static final int OTHER = 2;
     private static final long WALL_MS = 1_797_760_800_000L;
@@ -55,14 +57,16 @@ class NodeInfoClientTest {
         var server = startPeer(name, otherWallMs);
         var channel = InProcessChannelBuilder.forName(name).build();
         try {
-            var forwarding =
-                    new ForwardingResources(
-                            1, null, _ -> Optional.of(channel), null, new FetchMemoryLimiter(1));
+            var peers = new MetadataPeers(new PeerClient(_ -> Optional.of(channel)));
+            var self = new ServerIdentity(UUID.randomUUID(), 1, "", "", clock);
             var responses =
-                    new NodeInfoClient(forwarding, NodeInfoClientTest::image, clock)
-                            .query(RequestContext.ofNode(1))
+                    new NodeInfoService(
+                                    self,
+                                    TestMetadataReads.of(image(), Authorizer.ALLOW_ALL),
+                                    peers::info)
+                            .describe(RequestContext.ofNode(1))
                             .get(20, TimeUnit.SECONDS);
-            assertThat(responses).containsOnlyKeys(OTHER);
+            assertThat(responses).containsOnlyKeys(1, OTHER);
         } finally {
             channel.shutdownNow();
             server.shutdownNow();

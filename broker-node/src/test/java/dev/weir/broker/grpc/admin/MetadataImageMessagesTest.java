@@ -4,6 +4,9 @@ package dev.weir.broker.grpc.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.Membership;
+import dev.weir.broker.catalog.TestMetadataReads;
+import dev.weir.broker.security.Authorizer;
+import dev.weir.broker.security.TestCallers;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
@@ -17,15 +20,17 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.TopicCreated;
+import dev.weir.metadata.watch.ImageWatchEvent;
 
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 
 /// Tests the changes that metadata watches send for reassignments and membership changes.
-class MetadataDeltaMessagesTest {
+class MetadataImageMessagesTest {
 
     private static final UUID TOPIC = new UUID(1, 1);
     private static final UUID DIRECTORY = new UUID(2, 1);
@@ -72,7 +77,14 @@ class MetadataDeltaMessagesTest {
                         Optional.empty());
         var applied = (ApplyResult.Applied) before.apply(batch, 1, 2);
 
-        var delta = MetadataDeltaMessages.delta(applied.image(), applied.delta(), 0);
+        var event = new ImageWatchEvent.Delta(applied.image(), applied.delta());
+        var update =
+                TestMetadataReads.of(before, Authorizer.ALLOW_ALL, event)
+                        .watch(TestCallers.ANONYMOUS, OptionalLong.empty(), () -> {})
+                        .poll()
+                        .orElseThrow();
+        var delta =
+                new MetadataImageMessages(update.view()).delta(update.changes().orElseThrow(), 0);
 
         var partition = delta.getChanges(0).getPartitionChanged().getPartition();
         assertThat(partition.getTargetReplicasList()).containsExactly(2);

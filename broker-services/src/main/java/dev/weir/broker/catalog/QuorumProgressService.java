@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.admin;
+package dev.weir.broker.catalog;
 
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.security.AccessControl;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.admin;
+package dev.weir.broker.catalog;
 
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.security.AccessControl;
@@ -11,10 +11,14 @@ import dev.weir.metadata.image.TopicImage;
 import dev.weir.replica.Partition;
 import dev.weir.replica.storage.PartitionRegistry;
 
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -26,8 +30,14 @@ import java.util.concurrent.CompletionStage;
 ///
 /// @param nodeId the ID of this node
 /// @param partitions this node's replicas
+/// @param directories this node's data directories, in the order of its registration
 public record ReplicaDiskUsageService(
-        int nodeId, MetadataSource metadata, PartitionRegistry partitions, AccessControl access) {
+        int nodeId,
+        MetadataSource metadata,
+        PartitionRegistry partitions,
+        AccessControl access,
+        Peers peers,
+        List<Path> directories) {
 
     /// The disk usage of one replica.
     public record ReplicaUsage(int partition, int nodeId, Partition.Usage usage) {}
@@ -41,7 +51,7 @@ public record ReplicaDiskUsageService(
 
     /// Fetches the usage of another node's local replicas.
     @FunctionalInterface
-    public interface PeerClient {
+    public interface Peers {
 
         /// Completes with the node's replicas of a topic, or with an empty result if it does not
         /// respond in time.
@@ -53,8 +63,7 @@ public record ReplicaDiskUsageService(
     /// local replicas.
     ///
     /// @throws dev.weir.broker.error.ApiException as for [AccessControl#resolveTopic]
-    public CompletionStage<Result> describeTopic(
-            RequestedTopic key, RequestContext caller, PeerClient peers) {
+    public CompletionStage<Result> describeTopic(RequestedTopic key, RequestContext caller) {
         var topic = access.resolveTopic(metadata.image(), key, caller, Operation.DESCRIBE);
         var local = localUsage(topic).thenApply(Optional::of);
         if (caller.isForwarded()) {
@@ -69,20 +78,58 @@ public record ReplicaDiskUsageService(
                 .thenApply(_ -> merge(responses));
     }
 
-    /// The usage of this node's replicas of one topic.
-    public record TopicUsage(TopicImage topic, List<ReplicaUsage> replicas) {}
+    /// The contents of one data directory.
+    ///
+    /// @param isFailed whether it had an I/O error or was missing
+    /// @param topics the replicas by topic name
+    public record DirectoryUsage(
+            Path path, boolean isFailed, SortedMap<String, List<ReplicaUsage>> topics) {}
 
-    /// Returns the usage of this node's replicas, for the topics that the caller may describe.
-    public CompletionStage<List<TopicUsage>> describeNode(RequestContext caller) {
-        var responses = new ArrayList<CompletableFuture<TopicUsage>>();
-        for (var topic : metadata.image().topics().all()) {
-            if (access.mayDescribeTopic(caller, topic.name())) {
-                responses.add(
-                        localUsage(topic).thenApply(replicas -> new TopicUsage(topic, replicas)));
+    /// Returns this node's data directories with the replicas of the topics that the caller may
+    /// describe. Requires `DESCRIBE` on the cluster.
+    public CompletionStage<List<DirectoryUsage>> describeNode(RequestContext caller) {
+        access.requireCluster(caller, Operation.DESCRIBE);
+        var image = metadata.image();
+        var byId = new LinkedHashMap<UUID, DirectoryUsage>();
+        var broker = image.brokers().broker(nodeId).orElse(null);
+        if (broker != null) {
+            var ids = broker.registration().directories();
+            for (int i = 0; i < Math.min(ids.size(), directories.size()); i++) {
+                boolean isFailed = broker.failedDirectories().contains(ids.get(i));
+                byId.put(
+                        ids.get(i),
+                        new DirectoryUsage(directories.get(i), isFailed, new TreeMap<>()));
             }
         }
-        return CompletableFuture.allOf(responses.toArray(CompletableFuture<?>[]::new))
-                .thenApply(_ -> responses.stream().map(CompletableFuture::join).toList());
+        var topics =
+                image.topics().all().stream()
+                        .filter(topic -> access.mayDescribeTopic(caller, topic.name()))
+                        .toList();
+        var usages = topics.stream().map(this::localUsage).toList();
+        return CompletableFuture.allOf(usages.toArray(CompletableFuture<?>[]::new))
+                .thenApply(
+                        _ -> {
+                            for (int i = 0; i < topics.size(); i++) {
+                                add(byId, topics.get(i), usages.get(i).join());
+                            }
+                            return List.copyOf(byId.values());
+                        });
+    }
+
+    private void add(
+            Map<UUID, DirectoryUsage> byId, TopicImage topic, List<ReplicaUsage> replicas) {
+        for (var replica : replicas) {
+            var state = topic.partitions().get(replica.partition());
+            // A replica that a reassignment has removed stays open for a moment.
+            var directory =
+                    state.replicas().contains(nodeId) ? byId.get(state.directoryOf(nodeId)) : null;
+            if (directory != null) {
+                directory
+                        .topics()
+                        .computeIfAbsent(topic.name(), _ -> new ArrayList<>())
+                        .add(replica);
+            }
+        }
     }
 
     private static TreeSet<Integer> nodes(TopicImage topic) {
@@ -107,28 +154,17 @@ public record ReplicaDiskUsageService(
     }
 
     private CompletableFuture<List<ReplicaUsage>> localUsage(TopicImage topic) {
-        var found = new TreeMap<Integer, CompletableFuture<Optional<Partition.Usage>>>();
-        for (var partitionIndex = 0; partitionIndex < topic.partitions().size(); partitionIndex++) {
-            var partition = partitions.find(new TopicIdPartition(topic.topicId(), partitionIndex));
-            if (partition.isPresent()) {
-                found.put(partitionIndex, partition.get().usage());
-            }
+        var found = new ArrayList<CompletableFuture<Optional<ReplicaUsage>>>();
+        for (int i = 0; i < topic.partitions().size(); i++) {
+            var id = new TopicIdPartition(topic.topicId(), i);
+            partitions.find(id).ifPresent(replica -> found.add(usage(id.partition(), replica)));
         }
-        return CompletableFuture.allOf(found.values().toArray(CompletableFuture<?>[]::new))
-                .thenApply(
-                        _ -> {
-                            var replicas = new ArrayList<ReplicaUsage>();
-                            found.forEach(
-                                    (partitionIndex, usage) ->
-                                            usage.join()
-                                                    .map(
-                                                            u ->
-                                                                    new ReplicaUsage(
-                                                                            partitionIndex,
-                                                                            nodeId,
-                                                                            u))
-                                                    .ifPresent(replicas::add));
-                            return replicas;
-                        });
+        return CompletableFuture.allOf(found.toArray(CompletableFuture<?>[]::new))
+                .thenApply(_ -> found.stream().flatMap(usage -> usage.join().stream()).toList());
+    }
+
+    private CompletableFuture<Optional<ReplicaUsage>> usage(int number, Partition replica) {
+        return replica.usage()
+                .thenApply(found -> found.map(usage -> new ReplicaUsage(number, nodeId, usage)));
     }
 }
