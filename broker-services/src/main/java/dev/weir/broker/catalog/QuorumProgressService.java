@@ -136,17 +136,12 @@ public record QuorumProgressService(MetadataSource metadata, AccessControl acces
         var progress = new ArrayList<Progress>();
         if (leader.isPresent()) {
             progress.addAll(leader.get().voters());
-            observers.forEach(
-                    (nodeId, report) ->
-                            report.join()
-                                    .map(
-                                            observerReport ->
-                                                    new Progress(
-                                                            nodeId,
-                                                            matchIndex(
-                                                                    observerReport, leader.get()),
-                                                            0))
-                                    .ifPresent(progress::add));
+            for (var observer : observers.entrySet()) {
+                var matchIndex =
+                        observer.getValue().join().map(own -> matchIndex(own, leader.get()));
+                matchIndex.ifPresent(
+                        index -> progress.add(new Progress(observer.getKey(), index, 0)));
+            }
         }
         return new Description(
                 status, leader, List.copyOf(observers.keySet()), List.copyOf(progress));

@@ -75,7 +75,7 @@ public record AdminHandlerRegistrar(
     }
 
     private void registerConfigHandlers(KafkaHandlerRegistry handlers) {
-        var alterer = new KafkaConfigAlterer(adminServices.configs(), node);
+        var alterer = new AlterConfigsHandler(adminServices.configs(), node);
         handlers.register(
                         KafkaApi.DESCRIBE_CONFIGS,
                         DescribeConfigsRequestData::new,
@@ -83,15 +83,12 @@ public record AdminHandlerRegistrar(
                 .register(
                         KafkaApi.INCREMENTAL_ALTER_CONFIGS,
                         IncrementalAlterConfigsRequestData::new,
-                        new IncrementalAlterConfigsHandler(alterer))
+                        alterer::handle)
                 .register(
                         KafkaApi.LIST_CONFIG_RESOURCES,
                         ListConfigResourcesRequestData::new,
                         new ListConfigResourcesHandler(node))
-                .register(
-                        KafkaApi.ALTER_CONFIGS,
-                        AlterConfigsRequestData::new,
-                        new AlterConfigsHandler(alterer));
+                .register(KafkaApi.ALTER_CONFIGS, AlterConfigsRequestData::new, alterer::handle);
     }
 
     private void registerClusterHandlers(KafkaHandlerRegistry handlers) {

@@ -3,6 +3,9 @@ package dev.weir.broker.kafka.admin;
 
 import dev.weir.broker.admin.TopicAdminService;
 import dev.weir.broker.admin.TopicAdminService.AlterRequest;
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
@@ -19,7 +22,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /// Handles Kafka's CreatePartitions request, which increases the partition count of topics.
@@ -43,17 +45,12 @@ record CreatePartitionsHandler(TopicAdminService topics, KafkaClusterView node)
     private CompletionStage<CreatePartitionsTopicResult> addPartitions(
             CreatePartitionsTopic topic, CreatePartitionsRequestData request, KafkaCall call) {
         if (request.topics().findAll(topic.name()).size() > 1) {
-            return reject(
-                    topic,
-                    KafkaAdminError.invalid("the topic appears more than once in the request"));
+            throw KafkaAdminError.invalid("the topic appears more than once in the request");
         }
         var existing = node.metadata().view(call.caller()).findTopic(topic.name());
         if (topic.count() < 1 && existing.isPresent()) {
-            return reject(
-                    topic,
-                    new KafkaAdminError(
-                            Errors.INVALID_PARTITIONS,
-                            "the partition count must be at least 1, not " + topic.count()));
+            var message = "the partition count must be at least 1, not " + topic.count();
+            throw new ApiException(ApiError.of(ErrorReason.INVALID_PARTITION_COUNT, message));
         }
         var assignment =
                 topic.assignments() == null
@@ -106,11 +103,6 @@ record CreatePartitionsHandler(TopicAdminService topics, KafkaClusterView node)
         return new KafkaAdminError(
                 Errors.INVALID_PARTITIONS,
                 "the topic already has " + topic.count() + " partition(s)");
-    }
-
-    private static CompletionStage<CreatePartitionsTopicResult> reject(
-            CreatePartitionsTopic topic, KafkaAdminError error) {
-        return CompletableFuture.completedStage(errorResult(topic, error));
     }
 
     private static CreatePartitionsTopicResult errorResult(

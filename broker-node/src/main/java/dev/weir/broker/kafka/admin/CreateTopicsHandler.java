@@ -3,6 +3,9 @@ package dev.weir.broker.kafka.admin;
 
 import dev.weir.broker.admin.AdminServices;
 import dev.weir.broker.admin.TopicAdminService.NewTopic;
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
@@ -21,7 +24,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 
@@ -54,20 +56,17 @@ record CreateTopicsHandler(AdminServices adminServices, KafkaClusterView node)
     private CompletionStage<CreatableTopicResult> create(
             CreatableTopic topic, CreateTopicsRequestData request, KafkaCall call) {
         if (request.topics().findAll(topic.name()).size() > 1) {
-            return reject(topic, "the topic appears more than once in the request");
+            throw KafkaAdminError.invalid("the topic appears more than once in the request");
         }
         if (topic.name().equals(METADATA_TOPIC)) {
-            return reject(
-                    topic, "the name " + METADATA_TOPIC + " is reserved for the metadata log");
+            throw KafkaAdminError.invalid(
+                    "the name " + METADATA_TOPIC + " is reserved for the metadata log");
         }
         var configs = new TreeMap<String, String>();
         for (var config : topic.configs()) {
             if (config.value() == null) {
-                return CompletableFuture.completedStage(
-                        errorResult(
-                                topic,
-                                new KafkaAdminError(
-                                        Errors.INVALID_CONFIG, config.name() + " has no value")));
+                throw new ApiException(
+                        ApiError.of(ErrorReason.INVALID_CONFIG, config.name() + " has no value"));
             }
             configs.put(config.name(), KafkaConfigType.canonical(config.name(), config.value()));
         }
@@ -96,7 +95,8 @@ record CreateTopicsHandler(AdminServices adminServices, KafkaClusterView node)
         }
         if (topic.numPartitions() != USE_DEFAULT || topic.replicationFactor() != USE_DEFAULT) {
             return Optional.of(
-                    KafkaAdminError.invalid(
+                    new KafkaAdminError(
+                            Errors.INVALID_REQUEST,
                             "with a replica assignment, the number of partitions and the"
                                     + " replication factor must be -1"));
         }
@@ -152,12 +152,6 @@ record CreateTopicsHandler(AdminServices adminServices, KafkaClusterView node)
                                         .setValue(config.value())
                                         .setConfigSource(config.configSource()))
                 .toList();
-    }
-
-    private static CompletionStage<CreatableTopicResult> reject(
-            CreatableTopic topic, String message) {
-        return CompletableFuture.completedStage(
-                errorResult(topic, KafkaAdminError.invalid(message)));
     }
 
     private static CreatableTopicResult errorResult(CreatableTopic topic, KafkaAdminError error) {

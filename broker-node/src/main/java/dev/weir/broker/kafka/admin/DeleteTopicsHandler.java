@@ -16,7 +16,6 @@ import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicRe
 
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /// Handles Kafka's DeleteTopics request, by topic name or id.
@@ -51,18 +50,10 @@ record DeleteTopicsHandler(TopicAdminService topics)
     private CompletionStage<DeletableTopicResult> delete(
             DeleteTopicState topic, int occurrences, RequestContext caller) {
         if ((topic.name() == null) == Uuid.ZERO_UUID.equals(topic.topicId())) {
-            return CompletableFuture.completedStage(
-                    errorResult(
-                            topic,
-                            KafkaAdminError.invalid(
-                                    "specify either the name or the id of a topic")));
+            throw KafkaAdminError.invalid("specify either the name or the id of a topic");
         }
         if (occurrences > 1) {
-            return CompletableFuture.completedStage(
-                    errorResult(
-                            topic,
-                            KafkaAdminError.invalid(
-                                    "the topic appears more than once in the request")));
+            throw KafkaAdminError.invalid("the topic appears more than once in the request");
         }
         return topics.delete(key(topic), caller)
                 .thenApply(

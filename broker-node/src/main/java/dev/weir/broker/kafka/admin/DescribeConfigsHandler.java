@@ -83,10 +83,7 @@ record DescribeConfigsHandler(KafkaClusterView node)
 
     private static List<DescribeConfigsResourceResult> ofGroup(List<EffectiveConfigValue> values) {
         var entries = new ArrayList<DescribeConfigsResourceResult>();
-        for (var value : values) {
-            var name = value.name();
-            entries.add(entry(name, KafkaConfigType.ofTopicKey(name), value, "group." + name));
-        }
+        values.forEach(value -> entries.add(entry(value, "group." + value.name())));
         return entries;
     }
 
@@ -95,12 +92,7 @@ record DescribeConfigsHandler(KafkaClusterView node)
         var entries = new ArrayList<DescribeConfigsResourceResult>();
         var names = byName(values);
         for (var value : values) {
-            entries.add(
-                    entry(
-                            value.name(),
-                            KafkaConfigType.ofTopicKey(value.name()),
-                            value,
-                            KafkaBrokerConfigs.ofTopicKey(value.name())));
+            entries.add(entry(value, KafkaBrokerConfigs.ofTopicKey(value.name())));
         }
         for (var key : ConfigKeys.ignored()) {
             if (!names.containsKey(key.name()) && ConfigKeys.isTopicLevel(key)) {
@@ -112,12 +104,7 @@ record DescribeConfigsHandler(KafkaClusterView node)
                                 key.defaultText(),
                                 key.doc(),
                                 true);
-                entries.add(
-                        entry(
-                                key.name(),
-                                KafkaConfigType.ofTopicKey(key.name()),
-                                unset,
-                                key.name()));
+                entries.add(entry(unset, key.name()));
             }
         }
         return entries;
@@ -152,12 +139,7 @@ record DescribeConfigsHandler(KafkaClusterView node)
         }
         for (var value : values) {
             if (ConfigKeys.isIgnored(value.name())) {
-                entries.add(
-                        entry(
-                                value.name(),
-                                KafkaConfigType.ofTopicKey(value.name()),
-                                value,
-                                value.name()));
+                entries.add(entry(value, value.name()));
             } else if (value.isSensitive()) {
                 entries.add(sensitiveEntry(value));
             }
@@ -175,6 +157,12 @@ record DescribeConfigsHandler(KafkaClusterView node)
     private static Map<String, EffectiveConfigValue> byName(List<EffectiveConfigValue> values) {
         return values.stream()
                 .collect(Collectors.toMap(EffectiveConfigValue::name, Function.identity()));
+    }
+
+    /// Builds the entry of a topic or group key, which has the same name in Kafka.
+    private static DescribeConfigsResourceResult entry(
+            EffectiveConfigValue value, String brokerKey) {
+        return entry(value.name(), KafkaConfigType.ofTopicKey(value.name()), value, brokerKey);
     }
 
     /// Builds one config entry with its synonyms.

@@ -2,6 +2,7 @@
 package dev.weir.broker.kafka.admin;
 
 import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.error.Failures;
 import dev.weir.broker.kafka.KafkaErrors;
@@ -30,9 +31,9 @@ record KafkaAdminError(Errors error, String message) {
         return new KafkaAdminError(code, error.message());
     }
 
-    /// Returns an `INVALID_REQUEST` error with the given message.
-    static KafkaAdminError invalid(String message) {
-        return new KafkaAdminError(Errors.INVALID_REQUEST, message);
+    /// Returns the exception that fails one item of a request with `INVALID_REQUEST`.
+    static ApiException invalid(String message) {
+        return new ApiException(ApiError.of(ErrorReason.INVALID_REQUEST, message));
     }
 
     short code() {

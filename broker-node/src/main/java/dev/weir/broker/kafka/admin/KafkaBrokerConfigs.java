@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
+import static dev.weir.broker.kafka.admin.KafkaConfigType.BOOLEAN;
+import static dev.weir.broker.kafka.admin.KafkaConfigType.INT;
+import static dev.weir.broker.kafka.admin.KafkaConfigType.LIST;
+import static dev.weir.broker.kafka.admin.KafkaConfigType.LONG;
+import static dev.weir.broker.kafka.admin.KafkaConfigType.STRING;
+
 import dev.weir.metadata.config.ConfigKeys;
 
 import java.util.List;
@@ -25,73 +31,46 @@ final class KafkaBrokerConfigs {
 
     private static final List<Mapping> ALL =
             List.of(
-                    of("node.id", KafkaConfigType.INT, "node.id"),
-                    of("broker.id", KafkaConfigType.INT, "node.id"),
-                    of("broker.rack", KafkaConfigType.STRING, "broker.rack"),
-                    of("listeners", KafkaConfigType.LIST, "listen.address"),
-                    of("advertised.listeners", KafkaConfigType.LIST, "advertised.address"),
-                    of("log.dir", KafkaConfigType.STRING, "data.dir"),
-                    of("log.dirs", KafkaConfigType.LIST, "data.dir"),
-                    of("max.connections", KafkaConfigType.INT, "max.connections"),
-                    of(
-                            "auto.create.topics.enable",
-                            KafkaConfigType.BOOLEAN,
-                            "auto.create.topics.enable"),
-                    fixed("delete.topic.enable", KafkaConfigType.BOOLEAN, "true"),
-                    of("num.partitions", KafkaConfigType.INT, "num.partitions"),
-                    of(
-                            "default.replication.factor",
-                            KafkaConfigType.INT,
-                            "default.replication.factor"),
-                    fixed("unclean.leader.election.enable", KafkaConfigType.BOOLEAN, "false"),
-                    fixed("compression.type", KafkaConfigType.STRING, "producer"),
-                    fixed("process.roles", KafkaConfigType.LIST, "broker,controller"),
-                    fixed("authorizer.class.name", KafkaConfigType.STRING, ""),
-                    of(
-                            "log.message.timestamp.type",
-                            KafkaConfigType.STRING,
-                            "message.timestamp.type"),
-                    fixed("log.cleaner.enable", KafkaConfigType.BOOLEAN, "true"),
-                    of("min.insync.replicas", KafkaConfigType.INT, "min.insync.replicas"),
-                    of(
-                            "broker.heartbeat.interval.ms",
-                            KafkaConfigType.INT,
-                            "broker.heartbeat.interval.ms"),
-                    of(
-                            "broker.session.timeout.ms",
-                            KafkaConfigType.INT,
-                            "broker.session.timeout.ms"),
-                    of("message.max.bytes", KafkaConfigType.INT, "max.message.bytes"),
-                    of("replica.lag.time.max.ms", KafkaConfigType.LONG, "replica.lag.time.max.ms"),
-                    of("log.retention.ms", KafkaConfigType.LONG, "retention.ms"),
-                    of("log.retention.bytes", KafkaConfigType.LONG, "retention.bytes"),
-                    of(
-                            "log.retention.check.interval.ms",
-                            KafkaConfigType.LONG,
-                            "log.retention.check.interval.ms"),
-                    of("log.segment.bytes", KafkaConfigType.INT, "segment.bytes"),
-                    of("log.roll.ms", KafkaConfigType.LONG, "segment.ms"),
-                    of("log.cleanup.policy", KafkaConfigType.LIST, "cleanup.policy"),
-                    of("log.index.interval.bytes", KafkaConfigType.INT, "index.interval.bytes"),
-                    of(
-                            "log.cleaner.delete.retention.ms",
-                            KafkaConfigType.LONG,
-                            "delete.retention.ms"),
-                    of(
-                            "log.cleaner.min.compaction.lag.ms",
-                            KafkaConfigType.LONG,
-                            "min.compaction.lag.ms"),
-                    of(
-                            "log.cleaner.max.compaction.lag.ms",
-                            KafkaConfigType.LONG,
-                            "max.compaction.lag.ms"),
+                    same("node.id", INT),
+                    of("broker.id", INT, "node.id"),
+                    same("broker.rack", STRING),
+                    of("listeners", LIST, "listen.address"),
+                    of("advertised.listeners", LIST, "advertised.address"),
+                    of("log.dir", STRING, "data.dir"),
+                    of("log.dirs", LIST, "data.dir"),
+                    same("max.connections", INT),
+                    same("auto.create.topics.enable", BOOLEAN),
+                    fixed("delete.topic.enable", BOOLEAN, "true"),
+                    same("num.partitions", INT),
+                    same("default.replication.factor", INT),
+                    fixed("unclean.leader.election.enable", BOOLEAN, "false"),
+                    fixed("compression.type", STRING, "producer"),
+                    fixed("process.roles", LIST, "broker,controller"),
+                    fixed("authorizer.class.name", STRING, ""),
+                    of("log.message.timestamp.type", STRING, "message.timestamp.type"),
+                    fixed("log.cleaner.enable", BOOLEAN, "true"),
+                    same("min.insync.replicas", INT),
+                    same("broker.heartbeat.interval.ms", INT),
+                    same("broker.session.timeout.ms", INT),
+                    of("message.max.bytes", INT, "max.message.bytes"),
+                    same("replica.lag.time.max.ms", LONG),
+                    of("log.retention.ms", LONG, "retention.ms"),
+                    of("log.retention.bytes", LONG, "retention.bytes"),
+                    same("log.retention.check.interval.ms", LONG),
+                    of("log.segment.bytes", INT, "segment.bytes"),
+                    of("log.roll.ms", LONG, "segment.ms"),
+                    of("log.cleanup.policy", LIST, "cleanup.policy"),
+                    of("log.index.interval.bytes", INT, "index.interval.bytes"),
+                    of("log.cleaner.delete.retention.ms", LONG, "delete.retention.ms"),
+                    of("log.cleaner.min.compaction.lag.ms", LONG, "min.compaction.lag.ms"),
+                    of("log.cleaner.max.compaction.lag.ms", LONG, "max.compaction.lag.ms"),
                     of(
                             "log.message.timestamp.before.max.ms",
-                            KafkaConfigType.LONG,
+                            LONG,
                             "message.timestamp.before.max.ms"),
                     of(
                             "log.message.timestamp.after.max.ms",
-                            KafkaConfigType.LONG,
+                            LONG,
                             "message.timestamp.after.max.ms"));
 
     private KafkaBrokerConfigs() {}
@@ -117,6 +96,10 @@ final class KafkaBrokerConfigs {
 
     private static Mapping of(String name, KafkaConfigType type, String key) {
         return new Mapping(name, type, key, "");
+    }
+
+    private static Mapping same(String name, KafkaConfigType type) {
+        return of(name, type, name);
     }
 
     private static Mapping fixed(String name, KafkaConfigType type, String value) {

@@ -71,12 +71,7 @@ record ListConfigResourcesHandler(KafkaClusterView node)
 
     private static void add(
             ListConfigResourcesResponseData response, byte type, Stream<String> names) {
-        names.forEach(
-                name ->
-                        response.configResources()
-                                .add(
-                                        new ConfigResource()
-                                                .setResourceType(type)
-                                                .setResourceName(name)));
+        names.map(name -> new ConfigResource().setResourceType(type).setResourceName(name))
+                .forEach(response.configResources()::add);
     }
 }

@@ -63,33 +63,22 @@ final class UnsupportedFeatureHandlers {
     }
 
     static void handleQuotas(AlterClientQuotasRequestData request, KafkaCall call) {
-        call.respond(
-                new AlterClientQuotasResponseData()
-                        .setEntries(
-                                request.entries().stream()
-                                        .map(
-                                                entry ->
-                                                        new AlterClientQuotasResponseData
-                                                                        .EntryData()
-                                                                .setEntity(entity(entry))
-                                                                .setErrorCode(
-                                                                        Errors.INVALID_REQUEST
-                                                                                .code())
-                                                                .setErrorMessage(
-                                                                        "Weir does not support"
-                                                                                + " client quotas"))
-                                        .toList()));
-    }
-
-    private static List<AlterClientQuotasResponseData.EntityData> entity(
-            AlterClientQuotasRequestData.EntryData entry) {
-        return entry.entity().stream()
-                .map(
-                        part ->
-                                new AlterClientQuotasResponseData.EntityData()
-                                        .setEntityType(part.entityType())
-                                        .setEntityName(part.entityName()))
-                .toList();
+        var response = new AlterClientQuotasResponseData();
+        for (var entry : request.entries()) {
+            var result =
+                    new AlterClientQuotasResponseData.EntryData()
+                            .setErrorCode(Errors.INVALID_REQUEST.code())
+                            .setErrorMessage("Weir does not support client quotas");
+            for (var part : entry.entity()) {
+                var entity = new AlterClientQuotasResponseData.EntityData();
+                result.entity()
+                        .add(
+                                entity.setEntityType(part.entityType())
+                                        .setEntityName(part.entityName()));
+            }
+            response.entries().add(result);
+        }
+        call.respond(response);
     }
 
     static void describeAcls(DescribeAclsRequestData request, KafkaCall call) {
