@@ -11,9 +11,9 @@ import dev.weir.broker.config.LoopbackCheck;
 import dev.weir.broker.config.VoterConfig;
 import dev.weir.broker.controller.IncarnationProbe;
 import dev.weir.broker.dns.PeerDnsPrefetcher;
+import dev.weir.broker.fetch.wire.RepairFetcher;
 import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.grpc.GrpcServer;
-import dev.weir.broker.grpc.fetch.RepairFetcher;
 import dev.weir.broker.lifecycle.BrokerLifecycleManager;
 import dev.weir.broker.lifecycle.ControllerRequestRelay;
 import dev.weir.broker.lifecycle.DataRollbackDetector;
@@ -34,6 +34,7 @@ import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.NodeChannels;
 import dev.weir.broker.net.PeerChannels;
+import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.problem.NodeProblemRegistry;
 import dev.weir.broker.problem.RejectedRegistrationReporter;
 import dev.weir.broker.replication.DeferredReplicaLinks;
@@ -129,7 +130,9 @@ public final class BrokerNode implements AutoCloseable {
     /// @param halt called on a fatal error after which the node must not continue
     /// @throws BrokerStartException if the node cannot start
     public static BrokerNode start(BrokerConfig config, HaltCallback halt) {
-        return start(config, halt, DataDirectory::open);
+        var node = launch(config, halt, Authorizer.ALLOW_ALL);
+        node.awaitReady();
+        return node;
     }
 
     /// Starts a node without waiting for it to become ready; see [#awaitReady]. The node may be
@@ -145,14 +148,8 @@ public final class BrokerNode implements AutoCloseable {
         return launch(config, halt, authorizer, DataDirectory::open);
     }
 
-    /// Starts a node with a custom directory opener, so that tests can substitute the disk.
-    static BrokerNode start(BrokerConfig config, HaltCallback halt, DirectoryOpener opener) {
-        var node = launch(config, halt, Authorizer.ALLOW_ALL, opener);
-        node.awaitReady();
-        return node;
-    }
-
-    private static BrokerNode launch(
+    /// Launches a node with a custom directory opener, so that tests can substitute the disk.
+    static BrokerNode launch(
             BrokerConfig config, HaltCallback halt, Authorizer authorizer, DirectoryOpener opener) {
         BrokerNode node = null;
         try {
@@ -248,7 +245,9 @@ public final class BrokerNode implements AutoCloseable {
         var loop = loops.workers().next();
         var replication = startReplication(data, links, metadata.channels(), loop);
         links.setReader(
-                new RepairFetcher(peerChannels(metadata.channels(), replication), config.nodeId())
+                new RepairFetcher(
+                                new PeerClient(peerChannels(metadata.channels(), replication)),
+                                config.nodeId())
                         ::read);
         NodeGauges.register(
                 metrics,

@@ -5,6 +5,7 @@ import dev.weir.broker.admin.AdminServices;
 import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.catalog.QuorumProgressService;
 import dev.weir.broker.catalog.ReplicaDiskUsageService;
+import dev.weir.broker.fetch.FetchService;
 import dev.weir.broker.group.GroupMembershipService;
 import dev.weir.broker.group.GroupRouter;
 import dev.weir.broker.group.LocalGroupService;
@@ -52,6 +53,7 @@ final class KafkaAdapterFactory {
     private final RequestPartitionResolver router;
 
     private final ProduceService produceService;
+    private final FetchService fetch;
     private final AdminServices admin;
     private final MetadataReadService metadata;
     private final ReplicaDiskUsageService usages;
@@ -64,6 +66,7 @@ final class KafkaAdapterFactory {
             ServiceWiring.Dependencies dependencies,
             RequestPartitionResolver router,
             ProduceService produceService,
+            FetchService fetch,
             AdminServices admin,
             ReassignmentService reassignments,
             MetadataReadService metadata,
@@ -76,6 +79,7 @@ final class KafkaAdapterFactory {
         this.router = router;
 
         this.produceService = produceService;
+        this.fetch = fetch;
         this.admin = admin;
         this.reassignments = reassignments;
         this.metadata = metadata;
@@ -147,7 +151,7 @@ final class KafkaAdapterFactory {
                         KafkaApi.FETCH,
                         FetchRequestData::new,
                         new FetchHandler(
-                                router,
+                                fetch,
                                 leaderResolver,
                                 timers,
                                 dependencies.metrics(),
@@ -155,15 +159,15 @@ final class KafkaAdapterFactory {
                 .register(
                         KafkaApi.LIST_OFFSETS,
                         ListOffsetsRequestData::new,
-                        new ListOffsetsHandler(router))
+                        new ListOffsetsHandler(fetch))
                 .register(
                         KafkaApi.OFFSET_FOR_LEADER_EPOCH,
                         OffsetForLeaderEpochRequestData::new,
-                        new OffsetForLeaderEpochHandler(router))
+                        new OffsetForLeaderEpochHandler(fetch))
                 .register(
                         KafkaApi.DESCRIBE_PRODUCERS,
                         DescribeProducersRequestData::new,
-                        new DescribeProducersHandler(router))
+                        new DescribeProducersHandler(fetch))
                 .register(
                         KafkaApi.METADATA,
                         MetadataRequestData::new,

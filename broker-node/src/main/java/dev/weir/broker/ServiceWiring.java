@@ -12,6 +12,7 @@ import dev.weir.broker.catalog.ReplicaDiskUsageService;
 import dev.weir.broker.catalog.ServerIdentity;
 import dev.weir.broker.catalog.wire.MetadataPeers;
 import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.fetch.FetchService;
 import dev.weir.broker.group.GroupAdminService;
 import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.group.GroupRouter;
@@ -252,7 +253,7 @@ public final class ServiceWiring implements AutoCloseable {
                 new QuorumProgressService(dependencies.metadata(), access, metadataPeers::quorum);
         var usages = wireMetadata(metadataPeers, quorum);
 
-        var groups = wireGroups(fetch);
+        var groups = wireGroups();
 
         wireAdmin();
 
@@ -265,6 +266,7 @@ public final class ServiceWiring implements AutoCloseable {
                         dependencies,
                         resolver,
                         produce,
+                        fetch,
                         adminServices,
                         reassignments,
                         metadataReads,
@@ -300,18 +302,21 @@ public final class ServiceWiring implements AutoCloseable {
         return service;
     }
 
-    private GrpcReadDependencies wireFetch() {
+    private FetchService wireFetch() {
+        var subscriptionMemory = MemoryLimits.of(dependencies.config()).forSubscriptions();
         var fetch =
-                new GrpcReadDependencies(
+                new FetchService(
                         resolver,
+                        access,
+                        router,
+                        peers,
                         partitionCounts,
-                        forwarding,
                         resources,
-                        MemoryLimits.of(dependencies.config()).forSubscriptions(),
+                        subscriptionMemory,
                         workers,
                         timers,
                         streams);
-        serveOnBothListeners(StreamMarshallerBindings.bind(new FetchGrpcHandler(fetch, offsets)));
+        serveOnBothListeners(StreamMarshallerBindings.bind(new FetchGrpcHandler(fetch, resources)));
         return fetch;
     }
 
@@ -357,7 +362,17 @@ public final class ServiceWiring implements AutoCloseable {
                 resources);
     }
 
-    private GroupRouter wireGroups(GrpcReadDependencies fetch) {
+    private GroupRouter wireGroups() {
+        var fetch =
+                new GrpcReadDependencies(
+                        resolver,
+                        partitionCounts,
+                        forwarding,
+                        resources,
+                        MemoryLimits.of(dependencies.config()).forSubscriptions(),
+                        workers,
+                        timers,
+                        streams);
         var groups =
                 new GroupRouter(dependencies.groups(), dependencies.metadata(), forwarding, access);
         var groupAdmin =

@@ -58,7 +58,7 @@ class PackageDependenciesTest {
                     "coordinator: metadata",
                     // Services.
                     "produce: error limits metrics routing security",
-                    "fetch: error limits routing security",
+                    "fetch: error limits metrics net routing security GRPC",
                     "admin: config error limits metadata metrics problem routing security",
                     "group: coordinator error limits metadata routing security",
                     "catalog: admin coordinator error group limits metadata net security GRPC",

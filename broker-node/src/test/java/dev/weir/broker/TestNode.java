@@ -2,6 +2,7 @@
 package dev.weir.broker;
 
 import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.security.Authorizer;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.disk.Disk;
 import dev.weir.metadata.quorum.MetadataQuorum;
@@ -17,7 +18,9 @@ import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -33,6 +36,7 @@ public final class TestNode implements AutoCloseable {
 
     private final Map<String, String> settings;
     private final DirectoryOpener opener;
+    private final Set<Authorizer.Action> denied = ConcurrentHashMap.newKeySet();
     private final ConcurrentLinkedQueue<String> halts = new ConcurrentLinkedQueue<>();
     private BrokerNode node;
     private ManagedChannel channel;
@@ -40,8 +44,23 @@ public final class TestNode implements AutoCloseable {
     private TestNode(Map<String, String> settings, DirectoryOpener opener) {
         this.settings = settings;
         this.opener = opener;
-        this.node = BrokerNode.start(config(), (reason, _) -> halts.add(reason), opener);
+        this.node = launch();
         this.channel = connect();
+    }
+
+    private BrokerNode launch() {
+        Authorizer authorizer = (_, action) -> !denied.contains(action);
+        var launched =
+                BrokerNode.launch(config(), (reason, _) -> halts.add(reason), authorizer, opener);
+        launched.awaitReady();
+        return launched;
+    }
+
+    /// Denies all users `READ` on a topic from now on.
+    public void denyReads(String topic) {
+        denied.add(
+                new Authorizer.Action(
+                        Authorizer.Operation.READ, new Authorizer.Resource.Topic(topic)));
     }
 
     /// Formats a directory and starts a node on it.
@@ -137,7 +156,7 @@ public final class TestNode implements AutoCloseable {
     public void restart(Runnable between) {
         stop();
         between.run();
-        node = BrokerNode.start(config(), (reason, _) -> halts.add(reason), opener);
+        node = launch();
         channel = connect();
     }
 

@@ -7,8 +7,9 @@ import com.google.protobuf.util.JsonFormat;
 import dev.weir.api.v1.SearchResponse;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
+import dev.weir.broker.fetch.RecordCopies;
 import dev.weir.broker.fetch.RecordSearchFilter;
-import dev.weir.broker.net.RecordProtos;
+import dev.weir.broker.fetch.wire.RecordProtos;
 import dev.weir.client.FetchedBatch;
 import dev.weir.client.Reader;
 import dev.weir.client.ReaderConfig;
@@ -199,7 +200,9 @@ final class TopicTail implements AutoCloseable {
                     counts.matches++;
                     if (counts.matches <= MAX_RECORDS_PER_EVENT) {
                         found.computeIfAbsent(partition, _ -> SearchResponse.newBuilder())
-                                .addRecords(RecordProtos.preview(record, MAX_VALUE_BYTES));
+                                .addRecords(
+                                        RecordProtos.of(
+                                                RecordCopies.preview(record, MAX_VALUE_BYTES)));
                     }
                 }
             }

@@ -12,20 +12,21 @@ import dev.weir.api.v1.Subscribe;
 import dev.weir.broker.EmptyPartitionRegistry;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.fetch.FetchForwarder;
-import dev.weir.broker.fetch.FetchSubscription;
+import dev.weir.broker.fetch.FetchStream;
+import dev.weir.broker.fetch.ReadBounds;
+import dev.weir.broker.fetch.ReadTarget;
+import dev.weir.broker.fetch.SubscriptionRequest;
+import dev.weir.broker.fetch.TestFetchService;
 import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.net.ApiErrorMapper;
-import dev.weir.broker.routing.ForwardingResources;
-import dev.weir.broker.routing.ReadBounds;
+import dev.weir.broker.routing.PartitionCountNotifier;
 import dev.weir.broker.routing.ReadStartPosition;
 import dev.weir.broker.routing.core.Leadership;
+import dev.weir.broker.security.RequestedTopic;
 import dev.weir.broker.security.TestCallers;
-import dev.weir.common.TopicIdPartition;
-import dev.weir.mailbox.SerialExecutor;
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.log.LogSlice;
+import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.record.RecordBatch;
-import dev.weir.replica.Partition;
 import dev.weir.replica.core.OffsetQuery;
 
 import io.grpc.Channel;
@@ -42,7 +43,6 @@ import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -54,18 +54,18 @@ import java.util.concurrent.TimeUnit;
 /// in-process gRPC servers, and the test moves leadership between them.
 class ForwardedFetchTest {
 
-    private static final int SELF = 9;
+    private static final int ID = 5;
     private static final long TIMEOUT_SECONDS = 20;
 
-    private final TopicIdPartition partition = new TopicIdPartition(UUID.randomUUID(), 0);
     private final Leader one = new Leader();
     private final Leader two = new Leader();
-    private final Map<Integer, Channel> peers = new HashMap<>();
-    private final StreamTimer timers = new StreamTimer();
-    private final FetchMemoryLimiter budget = new FetchMemoryLimiter(1 << 20);
+    private final Map<Integer, Channel> peers = Map.of(1, one.channel, 2, two.channel);
+    private final TestFetchService node =
+            new TestFetchService(
+                    new EmptyPartitionRegistry(), id -> Optional.ofNullable(peers.get(id)));
+    private final FetchMemoryLimiter budget = node.resources.memory(TestCallers.ANONYMOUS).fetch();
     private final Reader reader = new Reader();
-    private volatile Leadership leadership = new Leadership.Leader(1, 0);
-    private FetchForwarder fetches;
+    private final FetchStream stream = node.service.openStream(TestCallers.ANONYMOUS, reader);
 
     /// A fake leader that accepts fetch streams.
     private static final class Leader extends FetchServiceGrpc.FetchServiceImplBase {
@@ -177,86 +177,82 @@ class ForwardedFetchTest {
     /// @param nextOffset the subscription's position after the response
     private record Delivery(long nextOffset, int sizeBytes, ReadBounds bounds) {}
 
-    /// Stands in for the client's fetch stream and records what it receives.
-    private final class Reader implements FetchForwarder.StreamCallbacks {
+    /// Stands in for the client's transport and records what it receives.
+    private static final class Reader implements FetchStream.Responder {
 
-        final SerialExecutor turns = new SerialExecutor(Runnable::run);
         final LinkedBlockingQueue<Delivery> deliveries = new LinkedBlockingQueue<>();
         final LinkedBlockingQueue<ApiError> ended = new LinkedBlockingQueue<>();
-        volatile long credit = 1_000_000;
 
         @Override
-        public void execute(Runnable event) {
-            turns.run(
-                    () -> {
-                        event.run();
-                        fetches.pump();
-                    });
+        public boolean isReady() {
+            return true;
         }
 
         @Override
-        public void serveLocally(FetchSubscription subscription, Partition replica) {
+        public void requestNext() {}
+
+        @Override
+        public void sendStart(int id, long startOffset, ReadBounds bounds) {
+            deliveries.add(new Delivery(startOffset, 0, bounds));
+        }
+
+        @Override
+        public void sendBatches(int id, LogSlice batches, ReadBounds bounds) {
             throw new AssertionError("this node has no replica");
         }
 
         @Override
-        public void onStarted(FetchSubscription subscription, ReadBounds bounds) {
-            deliveries.add(new Delivery(subscription.nextOffset(), 0, bounds));
+        public void sendBatches(int id, ByteBuffer batches, ReadBounds bounds) {
+            deliveries.add(
+                    new Delivery(
+                            RecordBatch.at(batches, 0).nextOffset(), batches.remaining(), bounds));
         }
 
         @Override
-        public void onBatches(
-                FetchSubscription subscription, ByteBuffer batches, ReadBounds bounds) {
-            credit -= batches.remaining();
-            deliveries.add(new Delivery(subscription.nextOffset(), batches.remaining(), bounds));
+        public void sendRedirect(int id, BrokerRegistration replica) {
+            throw new AssertionError("the reader has no rack");
         }
 
         @Override
-        public void end(FetchSubscription subscription, ApiError error) {
+        public void sendError(int id, ApiError error) {
             ended.add(error);
         }
 
         @Override
-        public long pushableBytes() {
-            return Math.max(0, credit);
-        }
+        public void sendPartitionCount(PartitionCountNotifier.PartitionCount count) {}
+
+        @Override
+        public void end(ApiError error) {}
+
+        @Override
+        public void reset() {}
     }
 
     @BeforeEach
-    void connect() {
-        peers.put(1, one.channel);
-        peers.put(2, two.channel);
-        var forwarding =
-                new ForwardingResources(
-                        SELF,
-                        _ -> leadership,
-                        nodeId -> Optional.ofNullable(peers.get(nodeId)),
-                        timers,
-                        budget);
-        fetches =
-                new FetchForwarder(
-                        forwarding, new EmptyPartitionRegistry(), TestCallers.ANONYMOUS, reader);
+    void start() {
+        stream.start();
     }
 
     @AfterEach
     void close() {
-        reader.turns.run(fetches::close);
-        timers.close();
+        stream.onTransportClosed();
+        node.close();
         one.close();
         two.close();
     }
 
-    private FetchSubscription subscribe() {
-        var subscription =
-                new FetchSubscription(
-                        5,
-                        new FetchSubscription.Target("t", partition),
-                        new ReadStartPosition.Lookup(new OffsetQuery.Earliest()),
-                        new FetchSubscription.Source("", false),
-                        OptionalInt.empty(),
-                        1_000_000);
-        reader.execute(() -> fetches.route(subscription));
-        return subscription;
+    private void subscribe() {
+        stream.grant(1_000_000);
+        subscribeWithoutCredit(false);
+    }
+
+    private void subscribeWithoutCredit(boolean isFromFollower) {
+        var partition = new ReadTarget(new RequestedTopic.ByName("t"), 0, OptionalInt.empty());
+        var start = new ReadStartPosition.Lookup(new OffsetQuery.Earliest());
+        stream.subscribe(
+                ID,
+                new SubscriptionRequest(
+                        partition, start, 1_000_000, "", isFromFollower, OptionalInt.empty()));
     }
 
     private Delivery nextDelivery() throws InterruptedException {
@@ -280,7 +276,7 @@ class ForwardedFetchTest {
         nextDelivery();
 
         one.reject(first, notLeader(5));
-        leadership = new Leadership.Leader(2, 5);
+        node.leadership = new Leadership.Leader(2, 5);
 
         var second = two.nextSubscribe();
         assertThat(second.getStart().getOffset()).isEqualTo(4);
@@ -302,7 +298,7 @@ class ForwardedFetchTest {
         nextDelivery();
 
         one.out.onError(Status.UNAVAILABLE.asRuntimeException());
-        leadership = new Leadership.Leader(2, 1);
+        node.leadership = new Leadership.Leader(2, 1);
 
         assertThat(two.nextSubscribe().getStart().getOffset()).isEqualTo(1);
     }
@@ -313,7 +309,7 @@ class ForwardedFetchTest {
         one.begin(one.nextSubscribe(), 7);
         nextDelivery();
 
-        leadership = new Leadership.Leader(2, 1);
+        node.leadership = new Leadership.Leader(2, 1);
 
         assertThat(two.nextSubscribe().getStart().getOffset()).isEqualTo(7);
     }
@@ -324,7 +320,7 @@ class ForwardedFetchTest {
         var first = one.nextSubscribe();
         one.begin(first, 0);
         nextDelivery();
-        leadership = new Leadership.Leader(2, 1);
+        node.leadership = new Leadership.Leader(2, 1);
         var second = two.nextSubscribe();
 
         one.push(first, 0, 0);
@@ -336,18 +332,18 @@ class ForwardedFetchTest {
 
     @Test
     void waitsForLeader() {
-        leadership = new Leadership.NoLeader(0);
+        node.leadership = new Leadership.NoLeader(0);
         subscribe();
 
-        leadership = new Leadership.Leader(2, 1);
+        node.leadership = new Leadership.Leader(2, 1);
 
         assertThat(two.nextSubscribe().getStart().getEarliest()).isTrue();
     }
 
     @Test
     void grantsLeaderNoMoreCreditThanReaderGranted() {
-        reader.credit = 10;
-        subscribe();
+        stream.grant(10);
+        subscribeWithoutCredit(false);
         one.nextSubscribe();
 
         assertThat(one.nextGrant()).isEqualTo(10);
@@ -355,27 +351,60 @@ class ForwardedFetchTest {
 
     @Test
     void buffersBatchesUntilReaderHasCredit() throws Exception {
-        subscribe();
+        subscribeWithoutCredit(false);
         var first = one.nextSubscribe();
         one.begin(first, 0);
         nextDelivery();
-        reader.credit = 0;
 
         one.push(first, 0, 0);
         one.push(first, 1, 0);
-        reader.execute(() -> {});
         assertThat(reader.deliveries).isEmpty();
         assertThat(budget.usedBytes()).isPositive();
 
         // The first batch is delivered although it exceeds the credit. The second waits for more
         // credit.
-        reader.execute(() -> reader.credit = 1);
-        nextDelivery();
+        stream.grant(1);
+        int sizeBytes = nextDelivery().sizeBytes();
         assertThat(reader.deliveries).isEmpty();
-        reader.execute(() -> reader.credit = 1);
+        stream.grant(sizeBytes);
         nextDelivery();
-        reader.execute(() -> {});
         assertThat(budget.usedBytes()).isZero();
+    }
+
+    @Test
+    void dropsBatchesWithoutMemoryAndSubscribesAgainAtSameOffset() throws Exception {
+        subscribe();
+        var first = one.nextSubscribe();
+        one.begin(first, 3);
+        nextDelivery();
+
+        Subscribe second;
+        try (var other = budget.lease()) {
+            other.add(1L << 30);
+            one.push(first, 3, 0);
+            second = one.nextSubscribe();
+            assertThat(reader.deliveries).isEmpty();
+        }
+
+        assertThat(second.getStart().getOffset()).isEqualTo(3);
+        one.begin(second, 3);
+        one.push(second, 3, 0);
+        assertThat(nextDelivery().nextOffset()).isEqualTo(4);
+        assertThat(budget.usedBytes()).isZero();
+    }
+
+    @Test
+    void followerReadWithoutReplicaNamesLeaderInsteadOfBeingForwarded() {
+        subscribeWithoutCredit(true);
+
+        assertThat(reader.ended)
+                .singleElement()
+                .satisfies(
+                        error -> {
+                            assertThat(error.reason()).isEqualTo(ErrorReason.NOT_LEADER);
+                            assertThat(error.metadata()).containsEntry("leader_hint", "1");
+                        });
+        assertThat(one.received).isEmpty();
     }
 
     @Test
@@ -392,14 +421,10 @@ class ForwardedFetchTest {
 
     @Test
     void removingSubscriptionUnsubscribesAtLeader() {
-        var subscription = subscribe();
+        subscribe();
         var first = one.nextSubscribe();
 
-        reader.execute(
-                () -> {
-                    subscription.end();
-                    fetches.remove(subscription);
-                });
+        stream.unsubscribe(ID);
 
         var next = one.next();
         while (!next.hasUnsubscribe()) {

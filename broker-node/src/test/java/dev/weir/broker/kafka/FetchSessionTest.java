@@ -106,6 +106,26 @@ class FetchSessionTest {
     }
 
     @Test
+    void waitingPartitionIsAuthorizedAgainBeforeItsRecordsAreSent() {
+        assertThat(partitions(next(List.of(at(0, 1)), 0))).isEmpty();
+        node.denyReads(topic);
+        reader.send(KafkaApi.FETCH, VERSION, request(epoch++).setSessionId(session));
+
+        write(0, "secret");
+
+        var response = reader.receive().as(new FetchResponseData(), KafkaApi.FETCH, VERSION);
+        assertThat(partitions(response))
+                .singleElement()
+                .satisfies(
+                        partition -> {
+                            assertThat(partition.errorCode())
+                                    .isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED.code());
+                            assertThat(partition.highWatermark()).isEqualTo(-1);
+                            assertThat(partition.records().sizeInBytes()).isZero();
+                        });
+    }
+
+    @Test
     void resendsRecordsIfFetchOffsetDoesNotAdvance() {
         for (int i = 0; i < 3; i++) {
             var again = partitions(next(List.of(), 10_000));

@@ -2,200 +2,283 @@
 package dev.weir.broker.fetch;
 
 import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.PartitionErrors;
-import dev.weir.broker.routing.LeaderErrors;
+import dev.weir.broker.fetch.wire.UpstreamFetchStream;
 import dev.weir.broker.routing.ReadStartPosition;
-import dev.weir.broker.routing.core.LeaderRetryPolicy;
+import dev.weir.broker.routing.Route;
+import dev.weir.broker.routing.RouteTarget;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.mailbox.StreamTimer;
-import dev.weir.replica.FetchListener;
+import dev.weir.record.RecordBatches;
+import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
+import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PendingFetch;
 
 import org.jspecify.annotations.Nullable;
 
+import java.nio.ByteBuffer;
+import java.util.Objects;
 import java.util.OptionalInt;
 
-/// The state of one partition's subscription in a fetch stream: its read position and the replica
-/// that serves it.
+/// One partition's subscription in a [FetchStream]: its read position, and its [Route] to the
+/// replica that serves it.
 ///
 /// It is served either by a local replica, with at most one fetch in flight, or by another node
-/// through [FetchForwarder]. While the leader is being looked up, it is not served.
+/// through an [UpstreamFetchStream]. When leadership changes, it resumes at its current offset on
+/// the new leader, so the consumer notices only a pause.
 ///
-/// Not thread-safe: accessed only in the stream's mailbox.
-public final class FetchSubscription {
+/// Not thread-safe: accessed only in the stream's events.
+final class FetchSubscription implements Route.Listener, UpstreamFetchStream.Reader {
 
+    private final FetchService service;
+    private final FetchStream stream;
     private final int id;
-    private final Target target;
+    private final RouteTarget target;
     private final ReadStartPosition start;
-    private final Source source;
+    private final String rack;
+    private final boolean isFromFollower;
     private final int maxBytes;
-    private final LeaderRetryPolicy retryPolicy = new LeaderRetryPolicy(StreamTimer.nowMs());
-    private @Nullable ApiError lastRejection;
+    private final Route route;
     private int lastSeenEpoch;
     private long nextOffset;
-    private boolean started;
-    private boolean ended;
+
+    /// Whether the consumer has been sent its start offset.
+    private boolean isStarted;
+
+    private Route.@Nullable Attempt attempt;
     private @Nullable Partition replica;
     private @Nullable PendingFetch pending;
+    private @Nullable UpstreamFetchStream upstream;
+    private int upstreamId;
 
-    /// The partition to read.
-    ///
-    /// @param topic the topic name, for error messages
-    public record Target(String topic, TopicIdPartition partition) {}
-
-    /// The consumer's preferences about which replica serves the subscription.
-    ///
-    /// @param rack the consumer's rack, which lets a leader in another rack name a preferred read
-    ///   replica; empty to read from the leader
-    /// @param isFollower whether to read from this node's replica even if it is a follower
-    public record Source(String rack, boolean isFollower) {}
-
-    /// Creates a subscription that is not served yet.
-    ///
     /// @param id the subscription id, chosen by the consumer
-    /// @param leaderEpoch the highest leader epoch that the consumer has seen, if any
-    /// @param maxBytes the size limit of one push
-    public FetchSubscription(
+    FetchSubscription(
+            FetchService service,
+            FetchStream stream,
+            RequestContext caller,
             int id,
-            Target target,
-            ReadStartPosition start,
-            Source source,
-            OptionalInt leaderEpoch,
-            int maxBytes) {
+            RouteTarget target,
+            SubscriptionRequest request) {
+        this.service = service;
+        this.stream = stream;
         this.id = id;
         this.target = target;
-        this.start = start;
-        this.source = source;
-        this.lastSeenEpoch = leaderEpoch.orElse(-1);
-        this.maxBytes = maxBytes;
+        start = request.start();
+        rack = request.rack();
+        isFromFollower = request.isFromFollower();
+        int limitBytes = service.resources.limits(caller).maxBatchBytes();
+        maxBytes = request.maxBytes() == 0 ? limitBytes : Math.min(limitBytes, request.maxBytes());
+        lastSeenEpoch = request.partition().leaderEpoch().orElse(-1);
+        route = service.router.route(caller, target, stream::submit, this);
     }
 
-    public int id() {
+    /// Starts the route. A consumer that reads from a follower finds the right node itself.
+    void start() {
+        if (isFromFollower) {
+            route.startLocally();
+        } else {
+            route.start();
+        }
+    }
+
+    /// Ends the subscription and cancels its fetch, on this node or another.
+    void end() {
+        route.close();
+        releaseSource();
+    }
+
+    int id() {
         return id;
     }
 
-    public String topic() {
-        return target.topic;
+    String topic() {
+        return target.errors().topic();
     }
 
-    public TopicIdPartition partition() {
-        return target.partition;
+    TopicIdPartition partition() {
+        return target.partition();
     }
 
-    /// Returns where to resume reading: the current offset once the subscription has started,
-    /// otherwise the requested start.
-    ReadStartPosition start() {
-        return started ? new ReadStartPosition.At(nextOffset) : start;
+    String rack() {
+        return rack;
     }
 
-    public Source source() {
-        return source;
-    }
-
-    public int maxBytes() {
-        return maxBytes;
-    }
-
-    /// Returns the local replica that serves this subscription.
-    ///
-    /// @throws IllegalStateException if there is none
-    Partition replica() {
-        if (replica == null) {
-            throw new IllegalStateException("the subscription is not served by a local replica");
-        }
-        return replica;
-    }
-
-    LeaderRetryPolicy retryPolicy() {
-        return retryPolicy;
-    }
-
-    /// Records that the node that served the subscription, or was asked to, does not serve it, so
-    /// the leader must be looked up again.
-    ///
-    /// @param rejection the node's error, or null if it sent none
-    void onSourceLost(@Nullable ApiError rejection) {
-        replica = null;
-        pending = null;
-        if (rejection != null) {
-            lastRejection = rejection;
-        }
-        retryPolicy.onRejected(
-                rejection == null ? -1 : LeaderErrors.epoch(rejection), StreamTimer.nowMs());
-    }
-
-    /// Returns the error to report if no leader is found: the last rejection, or a no-leader error.
-    ApiError rejection() {
-        return lastRejection == null ? errors().noLeader() : lastRejection;
-    }
-
-    /// Sets the local replica that serves this subscription from now on.
-    public void setReplica(Partition newReplica) {
-        replica = newReplica;
-    }
-
-    /// Returns the highest leader epoch that the consumer has reported or been sent, if any.
-    public OptionalInt leaderEpoch() {
-        return lastSeenEpoch < 0 ? OptionalInt.empty() : OptionalInt.of(lastSeenEpoch);
-    }
-
-    /// Records that the chosen node serves the subscription in `leaderEpoch`.
-    public void onServed(int leaderEpoch) {
-        lastSeenEpoch = Math.max(lastSeenEpoch, leaderEpoch);
-        lastRejection = null;
-        retryPolicy.onServed();
-    }
-
-    public PartitionErrors errors() {
-        return new PartitionErrors(target.topic, target.partition.partition(), leaderEpoch());
-    }
-
-    public long nextOffset() {
+    long nextOffset() {
         return nextOffset;
     }
 
-    /// Sets the offset of the next record to read.
-    public void seek(long offset) {
+    void seek(long offset) {
         nextOffset = offset;
     }
 
-    /// Returns whether the consumer has been sent its start offset.
-    public boolean isStarted() {
-        return started;
+    @Override
+    public void onAttempt(Route.Attempt next) {
+        attempt = next;
+        if (!next.isLocal()) {
+            subscribeUpstream();
+            return;
+        }
+        try {
+            replica = service.resolver.replica(partition(), leaderEpoch());
+        } catch (ApiException e) {
+            next.onRejected(e.error());
+            return;
+        }
+        if (isStarted) {
+            stream.enqueue(this);
+            return;
+        }
+        switch (start) {
+            case ReadStartPosition.Lookup(var query) ->
+                    replica.listOffsets(
+                            query,
+                            leaderEpoch(),
+                            found -> stream.submit(() -> onFound(next, found)));
+            case ReadStartPosition.At(long offset) -> {
+                nextOffset = offset;
+                // Fetch as little as possible: this only checks that the offset exists.
+                fetch(1, false);
+            }
+        }
     }
 
-    public void start(long offset) {
-        started = true;
-        nextOffset = offset;
+    @Override
+    public void onAbandoned(Route.Attempt abandoned) {
+        releaseSource();
     }
 
-    public boolean isEnded() {
-        return ended;
+    @Override
+    public void onFailed(ApiError error) {
+        stream.reject(id, error);
+    }
+
+    private void onFound(Route.Attempt source, ListOffsetsOutcome outcome) {
+        if (!source.isCurrent()) {
+            return;
+        }
+        if (outcome instanceof ListOffsetsOutcome.Found found) {
+            onStarted(found.offset(), ReadBounds.of(found));
+            stream.enqueue(this);
+        } else {
+            onRejected(errors().of(outcome));
+        }
     }
 
     /// Starts a fetch from the local replica at [#nextOffset].
     ///
     /// @param creditBytes the stream's remaining flow-control credit
     /// @param wait whether the fetch waits until records are available
-    public void fetch(long creditBytes, boolean wait, FetchListener listener) {
-        int bytes = (int) Math.max(1, Math.min(maxBytes, creditBytes));
-        var command = new FetchParams(nextOffset, bytes, leaderEpoch(), wait, source.isFollower());
-        pending = replica().fetch(command, listener);
+    void fetch(long creditBytes, boolean wait) {
+        var source = attempt();
+        int bytes = Math.clamp(creditBytes, 1, maxBytes);
+        var params = new FetchParams(nextOffset, bytes, leaderEpoch(), wait, isFromFollower);
+        pending =
+                Objects.requireNonNull(replica)
+                        .fetch(params, outcome -> stream.submit(() -> onFetched(source, outcome)));
     }
 
-    /// Records that the in-flight fetch has completed.
-    public void onFetchCompleted() {
-        pending = null;
+    private void onFetched(Route.Attempt source, FetchOutcome outcome) {
+        try {
+            if (!source.isCurrent()) {
+                return;
+            }
+            pending = null;
+            if (!(outcome instanceof FetchOutcome.Data data)) {
+                onRejected(errors().of(outcome));
+            } else if (isStarted) {
+                onServed(data.leaderEpoch());
+                stream.onData(this, data);
+            } else {
+                onStarted(nextOffset, ReadBounds.of(data));
+                stream.enqueue(this);
+            }
+        } finally {
+            if (outcome instanceof FetchOutcome.Data data) {
+                data.slice().release();
+            }
+        }
     }
 
-    /// Ends the subscription and cancels the in-flight fetch, if any.
-    public void end() {
-        ended = true;
+    private void subscribeUpstream() {
+        upstream = stream.upstream(attempt().nodeId());
+        if (upstream == null) {
+            attempt().onDisconnected();
+        } else {
+            var position = isStarted ? new ReadStartPosition.At(nextOffset) : start;
+            upstreamId = upstream.subscribe(this, partition(), position, leaderEpoch(), maxBytes);
+        }
+    }
+
+    @Override
+    public void onStarted(long startOffset, ReadBounds bounds) {
+        onServed(bounds.leaderEpoch());
+        if (!isStarted) {
+            isStarted = true;
+            nextOffset = startOffset;
+            stream.onStarted(this, bounds);
+        }
+    }
+
+    @Override
+    public void onBatches(ByteBuffer batches, ReadBounds bounds) {
+        onServed(bounds.leaderEpoch());
+        for (var batch : RecordBatches.in(batches)) {
+            nextOffset = batch.nextOffset();
+        }
+        stream.relay(this, batches, bounds);
+    }
+
+    @Override
+    public void onBatchesDropped() {
+        releaseSource();
+        subscribeUpstream();
+    }
+
+    @Override
+    public void onRejected(ApiError error) {
+        releaseSource();
+        attempt().onRejected(error);
+    }
+
+    @Override
+    public void onDisconnected() {
+        releaseSource();
+        attempt().onDisconnected();
+    }
+
+    private void onServed(int leaderEpoch) {
+        lastSeenEpoch = Math.max(lastSeenEpoch, leaderEpoch);
+        attempt().onServed();
+    }
+
+    private void releaseSource() {
         if (pending != null) {
             pending.cancel();
             pending = null;
         }
+        if (replica != null) {
+            stream.dequeue(this);
+            replica = null;
+        }
+        if (upstream != null) {
+            upstream.unsubscribe(upstreamId);
+            upstream = null;
+        }
+    }
+
+    private Route.Attempt attempt() {
+        return Objects.requireNonNull(attempt);
+    }
+
+    /// Returns the highest leader epoch that the consumer has reported or been sent, if any.
+    private OptionalInt leaderEpoch() {
+        return lastSeenEpoch < 0 ? OptionalInt.empty() : OptionalInt.of(lastSeenEpoch);
+    }
+
+    private PartitionErrors errors() {
+        return new PartitionErrors(topic(), partition().partition(), leaderEpoch());
     }
 }

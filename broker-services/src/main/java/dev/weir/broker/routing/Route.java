@@ -47,6 +47,9 @@ public final class Route {
     private @Nullable ApiError lastError;
     private boolean isClosed;
 
+    /// Whether the route makes one attempt, on this node, and fails with its first error.
+    private boolean isLocalOnly;
+
     Route(
             LeaderRouter router,
             RequestContext caller,
@@ -64,10 +67,17 @@ public final class Route {
     /// Makes the first attempt, before it returns if a leader is known.
     public void start() {
         if (caller.isForwarded()) {
-            attempt(new Leadership.Leader(router.nodeId(), -1));
+            startLocally();
         } else {
             poll();
         }
+    }
+
+    /// Makes a single attempt on this node, whether or not it is the leader. Any error fails the
+    /// route.
+    public void startLocally() {
+        isLocalOnly = true;
+        attempt(new Leadership.Leader(router.nodeId(), -1));
     }
 
     /// Ends the route without calling the listener. Does nothing if it has ended.
@@ -174,7 +184,7 @@ public final class Route {
             if (!isCurrent()) {
                 return;
             }
-            if (caller.isForwarded() || !LeaderErrors.isLeadershipError(error.reason())) {
+            if (isLocalOnly || !LeaderErrors.isLeadershipError(error.reason())) {
                 fail(error);
                 return;
             }
@@ -185,7 +195,7 @@ public final class Route {
 
         /// Reports that the node cannot be reached, or that the connection to it has ended.
         public void onDisconnected() {
-            if (isCurrent() && caller.isForwarded()) {
+            if (isCurrent() && isLocalOnly) {
                 fail(target.errors().noLeader());
             } else if (isCurrent()) {
                 policy.onFailed(router.nowMs());

@@ -7,7 +7,6 @@ import dev.weir.api.v1.Membership;
 import dev.weir.api.v1.MetadataDelta;
 import dev.weir.api.v1.MetadataImage;
 import dev.weir.api.v1.PartitionDescription;
-import dev.weir.api.v1.PreferredReadReplica;
 import dev.weir.api.v1.ScopedConfig;
 import dev.weir.api.v1.TopicDescription;
 import dev.weir.api.v1.TopicImage;
@@ -17,7 +16,6 @@ import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.catalog.MetadataView;
 import dev.weir.broker.metadata.TopicMetadata;
 import dev.weir.broker.net.TopicRefs;
-import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.PartitionState;
 
@@ -193,13 +191,6 @@ public final class MetadataImageMessages {
             case DECOMMISSIONING -> Membership.MEMBERSHIP_DECOMMISSIONING;
             case DECOMMISSIONED -> Membership.MEMBERSHIP_DECOMMISSIONED;
         };
-    }
-
-    public static PreferredReadReplica preferredReadReplica(BrokerState broker) {
-        return PreferredReadReplica.newBuilder()
-                .setNodeId(broker.nodeId())
-                .setAddress(broker.registration().clientEndpoint().toString())
-                .build();
     }
 
     private static ScopedConfig config(MetadataView.ConfigOverride config) {

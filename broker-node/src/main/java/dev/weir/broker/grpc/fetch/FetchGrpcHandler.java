@@ -12,332 +12,125 @@ import dev.weir.api.v1.ReadResponse;
 import dev.weir.api.v1.SearchRequest;
 import dev.weir.api.v1.SearchResponse;
 import dev.weir.api.v1.TopicRef;
-import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.Failures;
-import dev.weir.broker.error.PartitionErrors;
+import dev.weir.broker.fetch.FetchService;
+import dev.weir.broker.fetch.ReadTarget;
+import dev.weir.broker.fetch.wire.ReadCodec;
+import dev.weir.broker.fetch.wire.SearchCodec;
 import dev.weir.broker.grpc.CallerInterceptor;
-import dev.weir.broker.grpc.GrpcReadDependencies;
-import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.limits.FetchMemoryLimiter;
+import dev.weir.broker.limits.RequestResources;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.net.TopicRefs;
-import dev.weir.broker.routing.CallbackLeaderQuery;
-import dev.weir.broker.routing.OffsetLookupService;
-import dev.weir.broker.routing.RetryingLeaderCall;
-import dev.weir.broker.routing.RouteTarget;
 import dev.weir.broker.routing.wire.ListOffsetsCodec;
-import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.common.TopicIdPartition;
-import dev.weir.mailbox.StreamTimer;
-import dev.weir.replica.Partition;
 
-import io.grpc.Channel;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
-import org.jspecify.annotations.Nullable;
-
 import java.util.OptionalInt;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 
-/// Implements the `weir.v1.FetchService` gRPC API: fetch streams, single reads, offset lookups and
-/// record searches. Requests for partitions led by other nodes are forwarded. Never blocks.
+/// Implements the `weir.v1.FetchService` gRPC API with [FetchService]: fetch streams, single reads,
+/// offset lookups and record searches. Never blocks.
 public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBase {
 
-    private final GrpcReadDependencies context;
-    private final OffsetLookupService offsets;
+    private final FetchService service;
+    private final RequestResources resources;
 
-    public FetchGrpcHandler(GrpcReadDependencies context, OffsetLookupService offsets) {
-        this.offsets = offsets;
-        this.context = context;
+    public FetchGrpcHandler(FetchService service, RequestResources resources) {
+        this.service = service;
+        this.resources = resources;
     }
 
     /// Opens a `Fetch` stream, whose responses are serialized by [FetchResponseMarshaller].
-    public StreamObserver<FetchRequest> open(
-            StreamObserver<ZeroCopyFetchResponse> responseObserver) {
-        var call = (ServerCallStreamObserver<ZeroCopyFetchResponse>) responseObserver;
-        var stream = new FetchStream(context, CallerInterceptor.caller(), call);
-        stream.start();
-        return stream;
+    public StreamObserver<FetchRequest> open(StreamObserver<ZeroCopyFetchResponse> observer) {
+        var call = (ServerCallStreamObserver<ZeroCopyFetchResponse>) observer;
+        return new GrpcFetchStream(service, CallerInterceptor.caller(), call);
     }
 
     @Override
-    public void read(ReadRequest request, StreamObserver<ReadResponse> responseObserver) {
-        runOrReject(
-                responseObserver,
-                () -> {
-                    var caller = CallerInterceptor.caller();
-                    UnaryReadCall.validate(request);
-                    var epoch = epoch(request.hasLeaderEpoch(), request.getLeaderEpoch());
-                    var leaderTarget =
-                            resolveTarget(
-                                    caller,
-                                    new RequestTarget(
-                                            request.getTopic(),
-                                            request.getPartition(),
-                                            Operation.READ,
-                                            epoch),
-                                    request.getMaxWaitMs());
-                    var memory = context.memory(caller).lease();
-                    var query =
-                            new ReadQuery(
-                                    caller,
-                                    request,
-                                    leaderTarget.errors(),
-                                    responseObserver,
-                                    memory);
-                    start(caller, leaderTarget, epoch, query, responseObserver, memory::close);
+    public void read(ReadRequest request, StreamObserver<ReadResponse> observer) {
+        var epoch = GrpcFetchStream.optional(request.hasLeaderEpoch(), request.getLeaderEpoch());
+        call(
+                observer,
+                ReadCodec::response,
+                (caller, memory) -> {
+                    var partition = partition(request.getTopic(), request.getPartition(), epoch);
+                    return service.read(caller, partition, ReadCodec.query(request), memory);
                 });
     }
 
     @Override
     public void listOffsets(
-            ListOffsetsRequest request, StreamObserver<ListOffsetsResponse> responseObserver) {
-        runOrReject(
-                responseObserver,
-                () -> {
-                    var caller = CallerInterceptor.caller();
-                    var epoch = epoch(request.hasLeaderEpoch(), request.getLeaderEpoch());
-                    var leaderTarget =
-                            resolveTarget(
-                                    caller,
-                                    new RequestTarget(
-                                            request.getTopic(),
-                                            request.getPartition(),
-                                            Operation.DESCRIBE,
-                                            epoch),
-                                    0);
-                    var result =
-                            offsets.lookUp(
-                                    caller.withDeadline(leaderTarget.deadlineMs()),
-                                    new RouteTarget(
-                                            leaderTarget.partition(), leaderTarget.errors()),
-                                    ListOffsetsCodec.query(request));
-                    ((ServerCallStreamObserver<?>) responseObserver)
-                            .setOnCancelHandler(() -> result.cancel(false));
-                    var _ =
-                            result.whenComplete(
-                                    (found, failure) -> {
-                                        if (failure == null) {
-                                            respond(
-                                                    responseObserver,
-                                                    ListOffsetsCodec.response(found));
-                                        } else if (!result.isCancelled()) {
-                                            reject(
-                                                    responseObserver,
-                                                    caller,
-                                                    Failures.toError(
-                                                            "the ListOffsets call", failure));
-                                        }
-                                    });
+            ListOffsetsRequest request, StreamObserver<ListOffsetsResponse> observer) {
+        var epoch = GrpcFetchStream.optional(request.hasLeaderEpoch(), request.getLeaderEpoch());
+        call(
+                observer,
+                ListOffsetsCodec::response,
+                (caller, _) -> {
+                    var partition = partition(request.getTopic(), request.getPartition(), epoch);
+                    return service.listOffsets(caller, partition, ListOffsetsCodec.query(request));
                 });
     }
 
     @Override
-    public void search(SearchRequest request, StreamObserver<SearchResponse> responseObserver) {
-        runOrReject(
-                responseObserver,
-                () -> {
-                    var caller = CallerInterceptor.caller();
-                    RecordSearchCall.validate(request);
-                    var leaderTarget =
-                            resolveTarget(
-                                    caller,
-                                    new RequestTarget(
-                                            request.getTopic(),
-                                            request.getPartition(),
-                                            Operation.READ,
-                                            OptionalInt.empty()),
-                                    0);
-                    var memory = context.memory(caller).lease();
-                    var query =
-                            new SearchQuery(
-                                    caller,
-                                    request,
-                                    leaderTarget.errors(),
-                                    responseObserver,
-                                    memory);
-                    start(
-                            caller,
-                            leaderTarget,
-                            OptionalInt.empty(),
-                            query,
-                            responseObserver,
-                            memory::close);
+    public void search(SearchRequest request, StreamObserver<SearchResponse> observer) {
+        var epoch = OptionalInt.empty();
+        call(
+                observer,
+                SearchCodec::response,
+                (caller, memory) -> {
+                    var partition = partition(request.getTopic(), request.getPartition(), epoch);
+                    return service.search(caller, partition, SearchCodec.query(request), memory);
                 });
     }
 
-    private final class SearchQuery extends CallbackLeaderQuery<SearchResponse> {
-
-        private final SearchRequest request;
-        private final PartitionErrors errors;
-        private final FetchMemoryLimiter.Lease memory;
-        private volatile @Nullable RecordSearchCall activeCall;
-
-        SearchQuery(
-                RequestContext caller,
-                SearchRequest request,
-                PartitionErrors errors,
-                StreamObserver<SearchResponse> responseObserver,
-                FetchMemoryLimiter.Lease memory) {
-            super(
-                    response -> respond(responseObserver, response, memory),
-                    error -> reject(responseObserver, caller, error));
-            this.memory = memory;
-            this.request = request;
-            this.errors = errors;
-        }
-
-        @Override
-        public void execute(Partition replica, Consumer<ApiError> onRejected) {
-            var call =
-                    new RecordSearchCall(
-                            context,
-                            request,
-                            replica,
-                            errors,
-                            memory,
-                            this::onResponse,
-                            onRejected);
-            activeCall = call;
-            call.start();
-        }
-
-        @Override
-        public void cancel() {
-            var call = activeCall;
-            if (call != null) {
-                call.cancel();
-            }
-        }
-
-        @Override
-        public void executeRemote(Channel leader, StreamObserver<SearchResponse> observer) {
-            FetchServiceGrpc.newStub(leader).search(request, observer);
-        }
+    private static ReadTarget partition(TopicRef topic, int partition, OptionalInt epoch) {
+        return new ReadTarget(TopicRefs.key(topic), partition, epoch);
     }
 
-    /// The unresolved partition and leader epoch of a request, and the operation to authorize.
-    private record RequestTarget(
-            TopicRef topic, int partition, Operation operation, OptionalInt leaderEpoch) {}
-
-    private RetryingLeaderCall.Target resolveTarget(
-            RequestContext caller, RequestTarget target, long waitMs) {
-        var topic = context.router().topic(TopicRefs.key(target.topic), caller, target.operation);
-        int partition = topic.partition(target.partition).partition();
-        long nowMs = StreamTimer.nowMs();
-        return new RetryingLeaderCall.Target(
-                caller,
-                new TopicIdPartition(topic.topicId(), partition),
-                new PartitionErrors(topic.name(), partition, target.leaderEpoch),
-                nowMs + caller.timeoutMs(nowMs, ApiLimits.ACK_TIMEOUT_MS + waitMs));
-    }
-
-    /// Runs the query on the partition's leader. A request that was already forwarded is executed
-    /// only locally.
-    ///
-    /// @param onEnded run when the response has been sent or the call is cancelled
-    private <A> void start(
-            RequestContext caller,
-            RetryingLeaderCall.Target leaderTarget,
-            OptionalInt epoch,
-            CallbackLeaderQuery<A> query,
-            StreamObserver<A> responseObserver,
-            Runnable onEnded) {
-        var call =
-                new RetryingLeaderCall<>(
-                        context.forwarding(), context.router().partitions(), leaderTarget, query);
-        var observer = (ServerCallStreamObserver<A>) responseObserver;
-        observer.setOnCloseHandler(onEnded);
-        observer.setOnCancelHandler(
-                () -> {
-                    call.cancel();
-                    query.cancel();
-                    onEnded.run();
-                });
-        if (caller.isForwarded()) {
-            query.execute(
-                    context.router().replica(leaderTarget.partition(), epoch), query::onRejected);
-        } else {
-            call.start();
-        }
-    }
-
-    private final class ReadQuery extends CallbackLeaderQuery<ReadResponse> {
-
-        private final RequestContext caller;
-        private final ReadRequest request;
-        private final PartitionErrors errors;
-        private final FetchMemoryLimiter.Lease memory;
-        private volatile @Nullable UnaryReadCall activeCall;
-
-        ReadQuery(
-                RequestContext caller,
-                ReadRequest request,
-                PartitionErrors errors,
-                StreamObserver<ReadResponse> responseObserver,
-                FetchMemoryLimiter.Lease memory) {
-            super(
-                    response -> respond(responseObserver, response, memory),
-                    error -> reject(responseObserver, caller, error));
-            this.caller = caller;
-            this.request = request;
-            this.errors = errors;
-            this.memory = memory;
-        }
-
-        @Override
-        public void execute(Partition replica, Consumer<ApiError> onRejected) {
-            var callContext =
-                    new UnaryReadCall.CallContext(
-                            replica, errors, memory, this::onResponse, onRejected);
-            var call = new UnaryReadCall(context, caller, request, callContext);
-            activeCall = call;
-            call.start();
-        }
-
-        @Override
-        public void cancel() {
-            var call = activeCall;
-            if (call != null) {
-                call.cancel();
-            }
-        }
-
-        @Override
-        public void executeRemote(Channel leader, StreamObserver<ReadResponse> observer) {
-            FetchServiceGrpc.newStub(leader).read(request, observer);
-        }
-    }
-
-    private static OptionalInt epoch(boolean isSet, int epoch) {
-        return isSet ? OptionalInt.of(epoch) : OptionalInt.empty();
-    }
-
-    /// Responds with records, which are counted until the transport has sent them.
-    private static <A extends MessageLite> void respond(
-            StreamObserver<A> responseObserver, A response, FetchMemoryLimiter.Lease memory) {
-        memory.add(response.getSerializedSize());
-        respond(responseObserver, response);
-    }
-
-    private static <A> void respond(StreamObserver<A> responseObserver, A response) {
-        responseObserver.onNext(response);
-        responseObserver.onCompleted();
-    }
-
-    private void runOrReject(StreamObserver<?> responseObserver, Runnable call) {
+    /// Runs a unary call. Its response is counted in the lease until the transport has sent it.
+    private <A, R extends MessageLite> void call(
+            StreamObserver<R> observer,
+            Function<A, R> encoder,
+            BiFunction<RequestContext, FetchMemoryLimiter.Lease, CompletableFuture<A>> handler) {
+        var caller = CallerInterceptor.caller();
+        var call = (ServerCallStreamObserver<R>) observer;
+        var memory = resources.memory(caller).fetch().lease();
+        CompletableFuture<A> result;
         try {
-            call.run();
+            result = handler.apply(caller, memory);
         } catch (ApiException e) {
-            reject(responseObserver, CallerInterceptor.caller(), e.error());
+            reject(call, caller, e);
+            return;
         }
+        call.setOnCloseHandler(memory::close);
+        call.setOnCancelHandler(
+                () -> {
+                    result.cancel(false);
+                    memory.close();
+                });
+        var _ =
+                result.thenApply(encoder)
+                        .whenComplete(
+                                (response, failure) -> {
+                                    if (failure == null) {
+                                        memory.add(response.getSerializedSize());
+                                        call.onNext(response);
+                                        call.onCompleted();
+                                    } else if (!result.isCancelled()) {
+                                        reject(call, caller, failure);
+                                    }
+                                });
     }
 
-    private void reject(StreamObserver<?> responseObserver, RequestContext caller, ApiError error) {
-        context.meters(caller).rejected("fetch", error.reason().name());
-        responseObserver.onError(ApiErrorMapper.toException(error));
+    private void reject(StreamObserver<?> call, RequestContext caller, Throwable failure) {
+        var error = Failures.toError("the fetch call", failure);
+        resources.meters(caller).rejected("fetch", error.reason().name());
+        call.onError(ApiErrorMapper.toException(error));
     }
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The gRPC handlers of `FetchService`. [FetchGrpcHandler] is the entry point. [FetchStream] serves
-/// streaming subscriptions with credit-based flow control, and [UnaryReadCall] and
-/// [RecordSearchCall] serve single reads and searches.
+/// The gRPC adapter of the fetch service. [FetchGrpcHandler] is the entry point, [GrpcFetchStream]
+/// translates the messages of a stream, and [FetchResponseMarshaller] sends batches without
+/// copying.
 @NullMarked
 package dev.weir.broker.grpc.fetch;
 

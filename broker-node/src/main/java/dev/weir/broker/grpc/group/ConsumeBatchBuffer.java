@@ -2,7 +2,8 @@
 package dev.weir.broker.grpc.group;
 
 import dev.weir.api.v1.StoredRecord;
-import dev.weir.broker.net.RecordProtos;
+import dev.weir.broker.fetch.RecordCopies;
+import dev.weir.broker.fetch.wire.RecordProtos;
 import dev.weir.client.ClientException;
 import dev.weir.client.FetchedBatch;
 import dev.weir.client.TopicPartition;
@@ -87,7 +88,7 @@ final class ConsumeBatchBuffer implements AutoCloseable {
             try {
                 var batch = open(fetched);
                 for (var record = batch.peek(); record != null; record = batch.peek()) {
-                    long size = RecordProtos.sizeOf(record);
+                    long size = RecordCopies.sizeOf(record);
                     boolean isFull = records.size() >= maxRecords || bytes + size > MAX_BYTES;
                     if (isFull && !records.isEmpty()) {
                         stopAt(nextOffset);

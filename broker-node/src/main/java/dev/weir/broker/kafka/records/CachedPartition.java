@@ -124,6 +124,10 @@ final class CachedPartition {
         isResolved = true;
     }
 
+    boolean isResolved() {
+        return isResolved;
+    }
+
     /// Returns whether a read may find something, and copies the replica's current offsets into the
     /// response if its log is open.
     boolean refreshAndCheckForData() {

@@ -3,11 +3,10 @@ package dev.weir.broker.kafka.records;
 
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.fetch.FetchService;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaErrors;
-import dev.weir.broker.routing.RequestPartitionResolver;
-import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.log.producer.ActiveProducer;
 
@@ -20,7 +19,6 @@ import org.apache.kafka.common.protocol.Errors;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 
 /// Handles `DescribeProducers` (KIP-664): returns the state of the active idempotent producers of
@@ -28,10 +26,10 @@ import java.util.concurrent.CompletableFuture;
 public final class DescribeProducersHandler
         implements KafkaApiHandler<DescribeProducersRequestData> {
 
-    private final RequestPartitionResolver router;
+    private final FetchService service;
 
-    public DescribeProducersHandler(RequestPartitionResolver router) {
-        this.router = router;
+    public DescribeProducersHandler(FetchService service) {
+        this.service = service;
     }
 
     @Override
@@ -64,10 +62,10 @@ public final class DescribeProducersHandler
 
     private CompletableFuture<?> describe(String name, PartitionResponse result, KafkaCall call) {
         try {
-            var topic =
-                    router.topic(new RequestedTopic.ByName(name), call.caller(), Operation.READ);
-            int partition = topic.partition(result.partitionIndex()).partition();
-            var replica = router.replica(topic.partition(partition), OptionalInt.empty());
+            var topic = new RequestedTopic.ByName(name);
+            var replica =
+                    service.replicaForRecords(call.caller(), topic, result.partitionIndex())
+                            .replica();
             if (!replica.isLeader()) {
                 result.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());
                 return CompletableFuture.completedFuture(null);

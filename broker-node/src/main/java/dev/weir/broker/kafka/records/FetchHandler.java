@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.records;
 
+import dev.weir.broker.fetch.FetchService;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.LeaderHintResolver;
 import dev.weir.broker.metrics.RequestMeters;
-import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.mailbox.StreamTimer;
 
 import org.apache.kafka.common.message.FetchRequestData;
@@ -31,7 +31,7 @@ public final class FetchHandler implements KafkaApiHandler<FetchRequestData> {
     ///
     /// @param memoryBytes the heap limit for cached fetch sessions
     public FetchHandler(
-            RequestPartitionResolver router,
+            FetchService service,
             LeaderHintResolver leaders,
             StreamTimer timers,
             RequestMeters meters,
@@ -39,7 +39,7 @@ public final class FetchHandler implements KafkaApiHandler<FetchRequestData> {
         this(
                 new FetchSessionCache(
                         new FetchSession.Context(
-                                new FetchReplicaResolver(router, leaders), timers, meters),
+                                new FetchReplicaResolver(service, leaders), timers, meters),
                         MAX_SESSIONS,
                         Math.clamp(memoryBytes / PARTITION_BYTES, 1, Integer.MAX_VALUE),
                         StreamTimer::nowMs));

@@ -2,12 +2,11 @@
 package dev.weir.broker.kafka.records;
 
 import dev.weir.broker.error.ApiException;
+import dev.weir.broker.fetch.FetchService;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.kafka.LeaderHintResolver;
-import dev.weir.broker.routing.RequestPartitionResolver;
-import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.replica.Partition;
@@ -19,14 +18,13 @@ import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 
 import java.util.List;
-import java.util.OptionalInt;
 
 /// Finds the local replica that serves a partition of a `Fetch` request, after checking
 /// authorization and the leader epoch. It may instead redirect the client to a preferred read
 /// replica (KIP-392).
 ///
 /// Thread-safe.
-record FetchReplicaResolver(RequestPartitionResolver router, LeaderHintResolver leaders) {
+record FetchReplicaResolver(FetchService service, LeaderHintResolver leaders) {
 
     /// The first version that names the leader in an error response.
     private static final int LEADER_HINT_VERSION = 16;
@@ -45,15 +43,14 @@ record FetchReplicaResolver(RequestPartitionResolver router, LeaderHintResolver 
                     Uuid.ZERO_UUID.equals(name.topicId())
                             ? new RequestedTopic.ByName(name.topic())
                             : new RequestedTopic.ById(KafkaUuids.toJava(name.topicId()));
-            var topic = router.topic(key, call.caller(), Operation.READ);
-            int partition = topic.partition(name.partition()).partition();
-            var replica = router.replica(topic.partition(partition), OptionalInt.empty());
+            var local = service.replicaForRecords(call.caller(), key, name.partition());
+            var replica = local.replica();
             var error = LeaderEpochValidator.check(replica, cached.leaderEpoch(), !rack.isEmpty());
             if (error != Errors.NONE) {
                 data.setErrorCode(error.code());
                 data.setAbortedTransactions(null);
                 if (error != Errors.UNKNOWN_LEADER_EPOCH) {
-                    addLeaderHint(topic, data, fetch.response(), call);
+                    addLeaderHint(local.topic(), data, fetch.response(), call);
                 }
                 return false;
             }
@@ -80,7 +77,7 @@ record FetchReplicaResolver(RequestPartitionResolver router, LeaderHintResolver 
         if (redirects == null || !replica.isLeader() || leaders.node().isGateway()) {
             return false;
         }
-        var preferred = router.preferredReadReplica(replica.id(), fetch.request().rackId());
+        var preferred = service.preferredReadReplica(replica.id(), fetch.request().rackId());
         var status = replica.status();
         long offset = cached.offset();
         if (preferred.isEmpty()

@@ -255,7 +255,11 @@ final class FetchSession {
             return;
         }
         inFlight.touch(cached);
-        if (outcome instanceof FetchOutcome.Data data) {
+        // The wait may have begun in an earlier fetch, whose authorization does not cover this one.
+        if (!cached.isResolved() && !context.sources.resolve(cached, inFlight)) {
+            release(outcome);
+            inFlight.requireResponse();
+        } else if (outcome instanceof FetchOutcome.Data data) {
             cached.setBounds(data.highWatermark(), data.logStartOffset());
             boolean isSatisfied =
                     cached.isFresh() && data.slice().sizeBytes() >= inFlight.minBytes();

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.records;
 
+import dev.weir.broker.fetch.FetchService;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
-import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.OffsetQuery;
 
@@ -37,16 +37,16 @@ public final class ListOffsetsHandler implements KafkaApiHandler<ListOffsetsRequ
     private static final Map<Long, Integer> FIRST_VERSIONS =
             Map.of(-3L, 7, -4L, 8, -5L, 9, -6L, 11);
 
-    private final RequestPartitionResolver router;
+    private final FetchService service;
 
-    public ListOffsetsHandler(RequestPartitionResolver router) {
-        this.router = router;
+    public ListOffsetsHandler(FetchService service) {
+        this.service = service;
     }
 
     @Override
     public void handle(ListOffsetsRequestData request, KafkaCall call) {
         var response = new ListOffsetsResponseData();
-        var lookups = new OffsetLookupBatch(router, call, response);
+        var lookups = new OffsetLookupBatch(service, call, response);
         for (var topic : byTopic(request).entrySet()) {
             var result = new ListOffsetsTopicResponse().setName(topic.getKey());
             response.topics().add(result);

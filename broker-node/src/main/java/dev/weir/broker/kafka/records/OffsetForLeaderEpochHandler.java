@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.records;
 
+import dev.weir.broker.fetch.FetchService;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
-import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.OffsetQuery;
 
@@ -19,16 +19,16 @@ public final class OffsetForLeaderEpochHandler
 
     private static final int NO_EPOCH = -1;
 
-    private final RequestPartitionResolver router;
+    private final FetchService service;
 
-    public OffsetForLeaderEpochHandler(RequestPartitionResolver router) {
-        this.router = router;
+    public OffsetForLeaderEpochHandler(FetchService service) {
+        this.service = service;
     }
 
     @Override
     public void handle(OffsetForLeaderEpochRequestData request, KafkaCall call) {
         var response = new OffsetForLeaderEpochResponseData();
-        var lookups = new OffsetLookupBatch(router, call, response);
+        var lookups = new OffsetLookupBatch(service, call, response);
         for (var topic : request.topics()) {
             var topicResult = new OffsetForLeaderTopicResult().setTopic(topic.topic());
             response.topics().add(topicResult);

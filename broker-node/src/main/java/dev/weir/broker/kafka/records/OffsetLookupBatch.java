@@ -3,10 +3,9 @@ package dev.weir.broker.kafka.records;
 
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.PartitionErrors;
+import dev.weir.broker.fetch.FetchService;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaErrors;
-import dev.weir.broker.routing.RequestPartitionResolver;
-import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.OffsetQuery;
@@ -23,7 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// Lookups must be started from one thread. They may complete on any thread.
 final class OffsetLookupBatch {
 
-    private final RequestPartitionResolver router;
+    private final FetchService service;
     private final KafkaCall call;
     private final ApiMessage response;
 
@@ -40,8 +39,8 @@ final class OffsetLookupBatch {
     /// Creates an empty batch.
     ///
     /// @param response filled in by the callbacks and sent when all lookups have completed
-    OffsetLookupBatch(RequestPartitionResolver router, KafkaCall call, ApiMessage response) {
-        this.router = router;
+    OffsetLookupBatch(FetchService service, KafkaCall call, ApiMessage response) {
+        this.service = service;
         this.call = call;
         this.response = response;
     }
@@ -52,17 +51,14 @@ final class OffsetLookupBatch {
     void lookUp(String name, int index, int epoch, OffsetQuery query, Callback callback) {
         remaining.incrementAndGet();
         try {
-            var topic =
-                    router.topic(
-                            new RequestedTopic.ByName(name), call.caller(), Operation.DESCRIBE);
-            int partition = topic.partition(index).partition();
-            var replica = router.replica(topic.partition(partition), OptionalInt.empty());
+            var topic = new RequestedTopic.ByName(name);
+            var replica = service.replicaForOffsets(call.caller(), topic, index).replica();
             var epochError = LeaderEpochValidator.check(replica, epoch, false);
             if (epochError != Errors.NONE) {
                 reject(callback, epochError);
                 return;
             }
-            var errors = new PartitionErrors(name, partition, OptionalInt.empty());
+            var errors = new PartitionErrors(name, index, OptionalInt.empty());
             replica.listOffsets(
                     query,
                     OptionalInt.empty(),

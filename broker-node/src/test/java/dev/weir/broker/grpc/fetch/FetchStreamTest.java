@@ -146,6 +146,21 @@ class FetchStreamTest {
     }
 
     @Test
+    void revokedPermissionEndsOpenSubscription() {
+        var topic = client.createTopic("revoked", 1);
+        var stream = open();
+        stream.send(grant(1_000_000));
+        stream.send(subscribe(1, topic, earliest()));
+        assertThat(stream.next().hasError()).isFalse();
+
+        node.denyReads("revoked");
+        client.append(topic, batch("secret"));
+
+        assertRejected(stream.next(), 1, ErrorReason.ACL_DENIED);
+        stream.complete();
+    }
+
+    @Test
     void offsetOutOfRangeReportsValidRange() {
         var topic = client.createTopic("range", 1);
         client.append(topic, batch("a", "b", "c"));

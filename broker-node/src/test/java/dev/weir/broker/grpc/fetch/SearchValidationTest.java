@@ -5,11 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.api.v1.SearchRequest;
 import dev.weir.broker.error.ApiException;
+import dev.weir.broker.fetch.wire.SearchCodec;
 
 import org.junit.jupiter.api.Test;
 
 /// Tests the validation of `Search` requests.
-class RecordSearchCallTest {
+class SearchValidationTest {
 
     @Test
     void errorNamesTheNegativeLimit() {
@@ -18,7 +19,7 @@ class RecordSearchCallTest {
     }
 
     private static void assertRejected(SearchRequest request, String field) {
-        assertThatThrownBy(() -> RecordSearchCall.validate(request))
+        assertThatThrownBy(() -> SearchCodec.query(request))
                 .isInstanceOf(ApiException.class)
                 .hasMessage(field + " must be 0 or more");
     }

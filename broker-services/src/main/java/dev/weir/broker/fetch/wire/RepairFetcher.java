@@ -1,29 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.grpc.fetch;
+package dev.weir.broker.fetch.wire;
 
 import dev.weir.api.v1.FetchRequest;
 import dev.weir.api.v1.FetchResponse;
-import dev.weir.api.v1.FetchServiceGrpc;
-import dev.weir.api.v1.StartPosition;
-import dev.weir.api.v1.Subscribe;
-import dev.weir.broker.net.ContextHeader;
-import dev.weir.broker.net.PeerChannels;
-import dev.weir.broker.net.TopicRefs;
+import dev.weir.broker.net.PeerClient;
+import dev.weir.broker.routing.ReadStartPosition;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.client.net.ActivityInterceptor;
-import dev.weir.client.net.SingleCopyMarshaller;
 import dev.weir.client.net.TransferProgress;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.mailbox.StreamTimer;
 
 import io.grpc.CallOptions;
 import io.grpc.ClientInterceptors;
-import io.grpc.Context;
-import io.grpc.MethodDescriptor;
-import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
-import io.grpc.stub.ClientResponseObserver;
-
-import org.jspecify.annotations.Nullable;
+import io.grpc.stub.StreamObserver;
 
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
@@ -36,10 +27,6 @@ import java.util.concurrent.TimeoutException;
 /// Thread-safe; never blocks.
 public final class RepairFetcher {
 
-    private static final MethodDescriptor<FetchRequest, FetchResponse> FETCH =
-            SingleCopyMarshaller.forResponses(
-                    FetchServiceGrpc.getFetchMethod(), FetchResponse.parser());
-
     private static final int SUBSCRIPTION_ID = 1;
 
     /// A read fails when its connection has delivered no data for this long.
@@ -48,11 +35,11 @@ public final class RepairFetcher {
     /// Bounds a read whose connection stays busy with other calls.
     private static final long DEADLINE_MS = 60_000;
 
-    private final PeerChannels peers;
+    private final PeerClient peers;
 
     private final RequestContext self;
 
-    public RepairFetcher(PeerChannels peers, int nodeId) {
+    public RepairFetcher(PeerClient peers, int nodeId) {
         this.peers = peers;
         this.self = RequestContext.ofNode(nodeId);
     }
@@ -62,66 +49,34 @@ public final class RepairFetcher {
     /// @return a future that fails if the node is unreachable, returns an error or stops sending
     public CompletableFuture<ByteBuffer> read(
             int nodeId, TopicIdPartition partition, long offset, int maxBytes) {
-        var channel = peers.channelTo(nodeId);
+        var channel = peers.channel(nodeId, self.withDeadline(StreamTimer.nowMs() + DEADLINE_MS));
         if (channel.isEmpty()) {
             return CompletableFuture.failedFuture(
                     new IllegalStateException("the address of node " + nodeId + " is not known"));
         }
         var connection = new ActivityInterceptor();
-        var withCaller =
-                ClientInterceptors.intercept(
-                        channel.get(), ContextHeader.interceptor(self), connection);
         var subscribe =
-                Subscribe.newBuilder()
+                UpstreamFetchStream.subscription(
+                                partition, new ReadStartPosition.At(offset), maxBytes)
                         .setSubscriptionId(SUBSCRIPTION_ID)
-                        .setTopic(TopicRefs.ref(partition.topicId()))
-                        .setPartition(partition.partition())
-                        .setStart(StartPosition.newBuilder().setOffset(offset))
-                        .setMaxBytes(maxBytes)
-                        .setFromFollower(true)
-                        .build();
-        var read = new RepairRead(subscribe);
-        // Use the root context, so that cancellation of the current thread's call does not cancel
-        // this one.
-        Context.ROOT.run(
-                () ->
-                        ClientCalls.asyncBidiStreamingCall(
-                                withCaller.newCall(
-                                        FETCH,
-                                        CallOptions.DEFAULT.withDeadlineAfter(
-                                                DEADLINE_MS, TimeUnit.MILLISECONDS)),
-                                read));
-        read.start();
+                        .setFromFollower(true);
+        var call =
+                ClientInterceptors.intercept(channel.get(), connection)
+                        .newCall(UpstreamFetchStream.FETCH, CallOptions.DEFAULT);
+        var read = new RepairRead();
+        var requests = ClientCalls.asyncBidiStreamingCall(call, read);
+        requests.onNext(FetchRequest.newBuilder().setSubscribe(subscribe).build());
+        requests.onNext(FetchRequest.newBuilder().setGrantBytes(Math.max(1, maxBytes)).build());
+        var _ =
+                read.result.whenComplete(
+                        (_, _) -> call.cancel("the repair read is finished", null));
         read.failOnInactivity(new TransferProgress(connection::activity));
         return read.result;
     }
 
-    private static final class RepairRead
-            implements ClientResponseObserver<FetchRequest, FetchResponse> {
+    private static final class RepairRead implements StreamObserver<FetchResponse> {
 
         private final CompletableFuture<ByteBuffer> result = new CompletableFuture<>();
-        private final Subscribe subscribe;
-        private volatile @Nullable ClientCallStreamObserver<FetchRequest> call;
-
-        RepairRead(Subscribe subscribe) {
-            this.subscribe = subscribe;
-        }
-
-        @Override
-        public void beforeStart(ClientCallStreamObserver<FetchRequest> stream) {
-            call = stream;
-        }
-
-        void start() {
-            var stream = call;
-            if (stream != null) {
-                stream.onNext(FetchRequest.newBuilder().setSubscribe(subscribe).build());
-                stream.onNext(
-                        FetchRequest.newBuilder()
-                                .setGrantBytes(Math.max(1, subscribe.getMaxBytes()))
-                                .build());
-            }
-        }
 
         void failOnInactivity(TransferProgress progress) {
             CompletableFuture.delayedExecutor(INACTIVITY_TIMEOUT_MS, TimeUnit.MILLISECONDS)
@@ -133,7 +88,7 @@ public final class RepairFetcher {
                                 if (progress.hasAdvanced()) {
                                     failOnInactivity(progress);
                                 } else {
-                                    end(
+                                    onError(
                                             new TimeoutException(
                                                     "no data received for "
                                                             + INACTIVITY_TIMEOUT_MS
@@ -145,20 +100,11 @@ public final class RepairFetcher {
         @Override
         public void onNext(FetchResponse response) {
             if (response.hasError()) {
-                end(new IllegalStateException(response.getError().getMessage()));
+                onError(new IllegalStateException(response.getError().getMessage()));
             } else if (!response.getRecordBatches().isEmpty()) {
                 result.complete(
                         ByteBuffer.wrap(response.getRecordBatches().toByteArray())
                                 .asReadOnlyBuffer());
-                end(new IllegalStateException("answered"));
-            }
-        }
-
-        private void end(Exception cause) {
-            result.completeExceptionally(cause);
-            var stream = call;
-            if (stream != null) {
-                stream.cancel("the repair read is finished", null);
             }
         }
 

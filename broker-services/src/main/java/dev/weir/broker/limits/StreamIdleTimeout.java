@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.grpc;
+package dev.weir.broker.limits;
 
 import dev.weir.mailbox.StreamTimer;
 
 import java.util.function.BooleanSupplier;
 
-/// Runs a callback that closes a gRPC stream once the stream has been inactive for a given time.
+/// Runs a callback that closes a stream once the stream has been inactive for a given time.
 ///
 /// Thread-safe.
 public final class StreamIdleTimeout {

@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.grpc.fetch;
+package dev.weir.broker.fetch;
 
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.fetch.FetchSubscription;
 import dev.weir.broker.limits.MemoryBudget;
-
-import org.jspecify.annotations.Nullable;
 
 import java.util.HashMap;
 import java.util.List;
@@ -23,16 +20,29 @@ final class StreamSubscriptions {
     private static final int SUBSCRIPTION_BYTES = 640;
 
     private final MemoryBudget budget;
+    private final int maxSubscriptions;
     private final Map<Integer, FetchSubscription> byId = new HashMap<>();
 
-    StreamSubscriptions(MemoryBudget budget) {
+    StreamSubscriptions(MemoryBudget budget, int maxSubscriptions) {
+        this.maxSubscriptions = maxSubscriptions;
         this.budget = budget;
     }
 
     /// Adds a subscription whose id is not in use.
     ///
-    /// @throws ApiException `SUBSCRIPTION_LIMIT` if the budget is used up
+    /// @throws ApiException `SUBSCRIPTION_LIMIT` if the stream is full or the budget is used up
     void add(FetchSubscription subscription) {
+        if (byId.size() >= maxSubscriptions) {
+            throw new ApiException(
+                    ApiError.of(
+                                    ErrorReason.SUBSCRIPTION_LIMIT,
+                                    "the stream has reached its limit of %d subscriptions; open another stream"
+                                            .formatted(maxSubscriptions))
+                            .with("limit", maxSubscriptions)
+                            .withViolation(
+                                    "stream.subscriptions.max",
+                                    "at most " + maxSubscriptions + " subscriptions"));
+        }
         if (!budget.tryAcquire(heapBytes(subscription))) {
             long limit = budget.limitBytes() / SUBSCRIPTION_BYTES;
             throw new ApiException(
@@ -48,32 +58,17 @@ final class StreamSubscriptions {
         byId.put(subscription.id(), subscription);
     }
 
-    /// Removes the subscription with this id, and returns it.
-    @Nullable FetchSubscription remove(int id) {
-        var subscription = byId.get(id);
+    /// Ends and removes the subscription with this id, if there is one.
+    void end(int id) {
+        var subscription = byId.remove(id);
         if (subscription != null) {
-            remove(subscription);
-        }
-        return subscription;
-    }
-
-    /// Removes a subscription, unless another one has taken its id.
-    void remove(FetchSubscription subscription) {
-        if (byId.remove(subscription.id(), subscription)) {
+            subscription.end();
             budget.release(heapBytes(subscription));
         }
     }
 
-    /// Ends and removes all subscriptions.
     void endAll() {
-        for (var subscription : List.copyOf(byId.values())) {
-            subscription.end();
-            remove(subscription);
-        }
-    }
-
-    int size() {
-        return byId.size();
+        List.copyOf(byId.keySet()).forEach(this::end);
     }
 
     boolean isEmpty() {
@@ -81,6 +76,6 @@ final class StreamSubscriptions {
     }
 
     private static long heapBytes(FetchSubscription subscription) {
-        return SUBSCRIPTION_BYTES + 2L * subscription.source().rack().length();
+        return SUBSCRIPTION_BYTES + 2L * subscription.rack().length();
     }
 }

@@ -1,18 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.grpc.fetch;
+package dev.weir.broker.fetch;
 
-import dev.weir.api.v1.FoundRecord;
-import dev.weir.api.v1.SearchRequest;
-import dev.weir.api.v1.SearchResponse;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.InternalErrors;
 import dev.weir.broker.error.PartitionErrors;
-import dev.weir.broker.fetch.RecordSearchFilter;
-import dev.weir.broker.grpc.GrpcReadDependencies;
+import dev.weir.broker.fetch.RecordCopies.Preview;
 import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.OverloadErrors;
-import dev.weir.broker.net.RecordProtos;
+import dev.weir.broker.routing.RouteTarget;
 import dev.weir.record.Record;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatches;
@@ -26,12 +22,13 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
 
-/// Executes one `Search` request: scans a local partition from newest to oldest for records that
-/// match a filter.
+/// Executes one [SearchQuery]: scans a local partition from newest to oldest for records that match
+/// a filter.
 ///
 /// A log can only be read forwards, so the search reads a window of offsets just before its
 /// position, keeps the matches, and continues with the preceding window. Windows grow while they
@@ -69,19 +66,17 @@ final class RecordSearchCall {
     /// The size limit of a response, which its last record may exceed.
     private static final long MAX_FOUND_BYTES = 2 << 20;
 
-    private final GrpcReadDependencies context;
-    private final SearchRequest request;
+    private final Executor workers;
+    private final SearchQuery query;
     private final RecordSearchFilter filter;
     private final Partition replica;
     private final PartitionErrors errors;
     private final FetchMemoryLimiter.Lease memory;
-    private final Consumer<SearchResponse> onResponse;
-    private final Consumer<ApiError> onRejected;
-    private final AtomicBoolean isCancelled = new AtomicBoolean();
-    private final List<FoundRecord> matches = new ArrayList<>();
+    private final CompletableFuture<SearchQuery.Result> result = new CompletableFuture<>();
+    private final List<Preview> matches = new ArrayList<>();
 
     /// The matches in the current window, oldest first.
-    private final ArrayDeque<FoundRecord> windowMatches = new ArrayDeque<>();
+    private final ArrayDeque<Preview> windowMatches = new ArrayDeque<>();
 
     /// The offsets of records that were too large for the filter. Each such record is larger than
     /// 20 kB, so the limits on steps also limit this list.
@@ -114,43 +109,27 @@ final class RecordSearchCall {
     private long oldestMs = Long.MAX_VALUE;
 
     RecordSearchCall(
-            GrpcReadDependencies context,
-            SearchRequest request,
-            Partition replica,
-            PartitionErrors errors,
-            FetchMemoryLimiter.Lease memory,
-            Consumer<SearchResponse> onResponse,
-            Consumer<ApiError> onRejected) {
-        this.context = context;
-        this.request = request;
-        this.filter = RecordSearchFilter.of(request.getFilter());
-        this.replica = replica;
-        this.errors = errors;
+            FetchService service,
+            RouteTarget target,
+            SearchQuery query,
+            FetchMemoryLimiter.Lease memory) {
+        this.workers = service.workers;
+        this.query = query;
+        this.filter = RecordSearchFilter.of(query.filter());
+        this.replica = service.replica(target);
+        this.errors = target.errors();
         this.memory = memory;
-        this.onResponse = onResponse;
-        this.onRejected = onRejected;
-    }
-
-    /// Validates the parts of the request that do not depend on the leader.
-    ///
-    /// @throws ApiException if a limit or the filter is invalid
-    static void validate(SearchRequest request) {
-        if (request.getMaxRecords() < 0) {
-            throw new ApiException(ApiError.badField("max_records", "must be 0 or more"));
-        }
-        if (request.getMaxValueBytes() < 0) {
-            throw new ApiException(ApiError.badField("max_value_bytes", "must be 0 or more"));
-        }
-        var _ = RecordSearchFilter.of(request.getFilter());
     }
 
     /// Starts the search with a read at the high watermark, which returns the log's current bounds.
-    void start() {
+    /// Cancelling the result stops the search.
+    CompletableFuture<SearchQuery.Result> start() {
         read(replica.status().highWatermark(), true);
+        return result;
     }
 
-    void cancel() {
-        isCancelled.set(true);
+    private void reject(ApiError error) {
+        result.completeExceptionally(new ApiException(error));
     }
 
     /// Reads from `offset`. The first read only determines the log's bounds.
@@ -170,10 +149,10 @@ final class RecordSearchCall {
                         return;
                     }
                     try {
-                        context.workers().execute(() -> onOutcome(outcome, offset, isFirst));
+                        workers.execute(() -> onOutcome(outcome, offset, isFirst));
                     } catch (RejectedExecutionException full) {
                         release(outcome);
-                        onRejected.accept(OverloadErrors.ofWorkers());
+                        reject(OverloadErrors.ofWorkers());
                     }
                 });
     }
@@ -210,20 +189,17 @@ final class RecordSearchCall {
                 }
                 case FetchOutcome.Corrupt corrupt when corrupt.nextOffset().isPresent() ->
                         continueAt(corrupt.nextOffset().getAsLong());
-                default -> onRejected.accept(errors.of(outcome));
+                default -> reject(errors.of(outcome));
             }
         } catch (RuntimeException | Error e) {
-            onRejected.accept(InternalErrors.logAndConvert("the search", e));
+            reject(InternalErrors.logAndConvert("the search", e));
         }
     }
 
     private void begin(FetchOutcome.Data data) {
         startOffset = data.logStartOffset();
         endOffset = data.highWatermark();
-        beforeOffset =
-                request.hasBeforeOffset()
-                        ? Math.clamp(request.getBeforeOffset(), startOffset, endOffset)
-                        : endOffset;
+        beforeOffset = Math.clamp(query.beforeOffset(), startOffset, endOffset);
         nextWindow();
     }
 
@@ -235,7 +211,7 @@ final class RecordSearchCall {
                         || steps >= MAX_CALL_STEPS
                         || beforeOffset <= startOffset
                         || hasPassedSinceTime()
-                        || isCancelled.get();
+                        || result.isDone();
         if (isDone) {
             respond();
             return;
@@ -258,17 +234,17 @@ final class RecordSearchCall {
     }
 
     private boolean hasPassedSinceTime() {
-        return request.hasSinceMs() && oldestMs < request.getSinceMs();
+        return oldestMs < query.sinceMs();
     }
 
     /// Continues the current window at `next`, or finishes the window if `next` is at its end.
     private void continueAt(long next) {
-        if (retryWindowLength > 0 && !isCancelled.get()) {
+        if (retryWindowLength > 0 && !result.isDone()) {
             windowLength = retryWindowLength;
             startWindow();
             return;
         }
-        if (next < beforeOffset && !isCancelled.get()) {
+        if (next < beforeOffset && !result.isDone()) {
             read(next, false);
             return;
         }
@@ -278,8 +254,7 @@ final class RecordSearchCall {
         searchedRecords += windowRecords;
         steps += windowSteps;
         oldestMs = Math.min(oldestMs, windowOldestMs);
-        beforeOffset =
-                hasDroppedMatches ? windowMatches.getFirst().getRecord().getOffset() : windowStart;
+        beforeOffset = hasDroppedMatches ? windowMatches.getFirst().record().offset() : windowStart;
         if (windowBytes >= TARGET_WINDOW_BYTES) {
             windowLength = Math.max(1, windowLength / 2);
         } else if (windowSteps * 4 < MAX_WINDOW_STEPS && windowLength < endOffset - startOffset) {
@@ -328,7 +303,7 @@ final class RecordSearchCall {
     private void test(Record record) {
         windowRecords++;
         windowOldestMs = Math.min(windowOldestMs, record.timestampMs());
-        if (request.hasSinceMs() && record.timestampMs() < request.getSinceMs()) {
+        if (record.timestampMs() < query.sinceMs()) {
             return;
         }
         switch (filter.test(record)) {
@@ -339,25 +314,24 @@ final class RecordSearchCall {
     }
 
     /// Adds a match, and drops the oldest ones as long as the others still fill a response.
-    private void retain(FoundRecord match) {
+    private void retain(Preview match) {
         windowMatches.add(match);
-        windowFoundBytes += match.getSerializedSize();
+        windowFoundBytes += match.sizeBytes();
         while (windowMatches.size() > maxRecords()
-                || windowFoundBytes - windowMatches.getFirst().getSerializedSize()
-                        >= MAX_FOUND_BYTES) {
-            windowFoundBytes -= windowMatches.removeFirst().getSerializedSize();
+                || windowFoundBytes - windowMatches.getFirst().sizeBytes() >= MAX_FOUND_BYTES) {
+            windowFoundBytes -= windowMatches.removeFirst().sizeBytes();
             hasDroppedMatches = true;
         }
     }
 
-    private FoundRecord preview(Record record) {
-        int requestedBytes = Math.min(request.getMaxValueBytes(), MAX_VALUE_BYTES);
+    private Preview preview(Record record) {
+        int requestedBytes = Math.min(query.maxValueBytes(), MAX_VALUE_BYTES);
         int maxBytes = requestedBytes == 0 ? DEFAULT_VALUE_BYTES : requestedBytes;
-        return RecordProtos.preview(record, maxBytes);
+        return RecordCopies.preview(record, maxBytes);
     }
 
     private int maxRecords() {
-        int requested = request.getMaxRecords();
+        int requested = query.maxRecords();
         return requested == 0 ? DEFAULT_RECORDS : Math.min(requested, MAX_RECORDS);
     }
 
@@ -366,30 +340,26 @@ final class RecordSearchCall {
         for (long bytes = 0;
                 count < Math.min(matches.size(), maxRecords()) && bytes < MAX_FOUND_BYTES;
                 count++) {
-            bytes += matches.get(count).getSerializedSize();
+            bytes += matches.get(count).sizeBytes();
         }
         var records = matches.subList(0, count);
         // If some matches do not fit, the next call continues below the last one returned.
-        long next =
-                count < matches.size() ? records.getLast().getRecord().getOffset() : beforeOffset;
-        var response =
-                SearchResponse.newBuilder()
-                        .addAllRecords(records)
-                        .setNextBeforeOffset(next)
-                        .setEnded(
-                                next <= startOffset
-                                        || (next == beforeOffset
-                                                && !hasDroppedMatches
-                                                && hasPassedSinceTime()))
-                        .setSearchedBytes(searchedBytes)
-                        .setSearchedRecords(searchedRecords)
-                        .setSkippedRecords(
-                                skipped.stream().filter(offset -> offset >= next).count())
-                        .setLogStartOffset(startOffset)
-                        .setHighWatermark(endOffset);
-        if (oldestMs != Long.MAX_VALUE) {
-            response.setSearchedBackToMs(oldestMs);
-        }
-        onResponse.accept(response.build());
+        long next = count < matches.size() ? records.getLast().record().offset() : beforeOffset;
+        boolean isEnded =
+                next <= startOffset
+                        || (next == beforeOffset && !hasDroppedMatches && hasPassedSinceTime());
+        result.complete(
+                new SearchQuery.Result(
+                        records,
+                        next,
+                        isEnded,
+                        searchedBytes,
+                        searchedRecords,
+                        skipped.stream().filter(offset -> offset >= next).count(),
+                        oldestMs == Long.MAX_VALUE
+                                ? OptionalLong.empty()
+                                : OptionalLong.of(oldestMs),
+                        startOffset,
+                        endOffset));
     }
 }

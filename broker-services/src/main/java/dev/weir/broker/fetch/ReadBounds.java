@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.routing;
+package dev.weir.broker.fetch;
 
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.ListOffsetsOutcome;

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.fetch;
+
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.fetch.wire.ReadCodec;
+import dev.weir.broker.fetch.wire.SearchCodec;
+import dev.weir.broker.limits.ApiLimits;
+import dev.weir.broker.limits.FetchMemoryLimiter;
+import dev.weir.broker.limits.MemoryBudget;
+import dev.weir.broker.limits.OpenStreamRegistry;
+import dev.weir.broker.limits.RequestResources;
+import dev.weir.broker.net.PeerClient;
+import dev.weir.broker.routing.LeaderRequest;
+import dev.weir.broker.routing.LeaderRequest.Retry;
+import dev.weir.broker.routing.LeaderRouter;
+import dev.weir.broker.routing.OffsetLookupService;
+import dev.weir.broker.routing.PartitionCountNotifier;
+import dev.weir.broker.routing.RequestPartitionResolver;
+import dev.weir.broker.routing.RouteTarget;
+import dev.weir.broker.security.AccessControl;
+import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.RequestedTopic;
+import dev.weir.broker.security.ResolvedTopic;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.mailbox.StreamTimer;
+import dev.weir.metadata.image.BrokerState;
+import dev.weir.metadata.record.BrokerRegistration;
+import dev.weir.replica.ListOffsetsOutcome;
+import dev.weir.replica.Partition;
+import dev.weir.replica.core.OffsetQuery;
+
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/// Serves records and offsets to consumers of any protocol, and authorizes their requests.
+///
+/// Streams, reads, searches and offset lookups are routed to the partition's leader. Kafka's
+/// clients find the leader themselves, so their adapter asks for this node's replica instead.
+///
+/// Thread-safe; never blocks. Methods throw an [ApiException] for a request that is invalid or not
+/// authorized. Their futures fail, and can be cancelled, as described for [LeaderRouter#call].
+public final class FetchService {
+
+    /// This node's replica of a partition on which the caller is authorized. It may be a follower.
+    public record LocalReplica(ResolvedTopic topic, Partition replica) {}
+
+    // Shared with the streams and calls of this package.
+    final RequestPartitionResolver resolver;
+    final AccessControl access;
+    final LeaderRouter router;
+    final PeerClient peers;
+    final PartitionCountNotifier partitionCounts;
+    final RequestResources resources;
+    final MemoryBudget subscriptionMemory;
+    final Executor workers;
+    final StreamTimer timers;
+    final OpenStreamRegistry streams;
+    private final OffsetLookupService offsets;
+
+    /// @param subscriptionMemory limits the subscriptions of all fetch streams together
+    /// @param workers a bounded pool that decodes records for reads and searches
+    /// @param timers runs idle timeouts and the timeouts of waiting reads
+    public FetchService(
+            RequestPartitionResolver resolver,
+            AccessControl access,
+            LeaderRouter router,
+            PeerClient peers,
+            PartitionCountNotifier partitionCounts,
+            RequestResources resources,
+            MemoryBudget subscriptionMemory,
+            Executor workers,
+            StreamTimer timers,
+            OpenStreamRegistry streams) {
+        this.resolver = resolver;
+        this.access = access;
+        this.router = router;
+        this.peers = peers;
+        this.partitionCounts = partitionCounts;
+        this.resources = resources;
+        this.subscriptionMemory = subscriptionMemory;
+        this.workers = workers;
+        this.timers = timers;
+        this.streams = streams;
+        this.offsets = new OffsetLookupService(resolver, router, peers);
+    }
+
+    /// Creates a fetch stream, which does nothing until [FetchStream#start].
+    public FetchStream openStream(RequestContext caller, FetchStream.Responder responder) {
+        return new FetchStream(this, caller, responder);
+    }
+
+    /// Reads decoded records. Requires `READ` on the topic.
+    ///
+    /// @param memory accounts for the batches that are read; closed by the caller
+    public CompletableFuture<ReadQuery.Result> read(
+            RequestContext caller,
+            ReadTarget partition,
+            ReadQuery query,
+            FetchMemoryLimiter.Lease memory) {
+        var target = target(caller, partition, Operation.READ);
+        return router.call(
+                withTimeout(caller, query.maxWaitMs()),
+                target,
+                Retry.ALWAYS,
+                LeaderRequest.of(
+                        () -> new UnaryReadCall(this, caller, target, query, memory).start(),
+                        (nodeId, context) ->
+                                ReadCodec.call(peers, nodeId, context, target, query)));
+    }
+
+    /// Searches a partition from newest to oldest. Requires `READ` on the topic.
+    ///
+    /// @param memory accounts for the batches that are read; closed by the caller
+    public CompletableFuture<SearchQuery.Result> search(
+            RequestContext caller,
+            ReadTarget partition,
+            SearchQuery query,
+            FetchMemoryLimiter.Lease memory) {
+        var target = target(caller, partition, Operation.READ);
+        return router.call(
+                withTimeout(caller, 0),
+                target,
+                Retry.ALWAYS,
+                LeaderRequest.of(
+                        () -> new RecordSearchCall(this, target, query, memory).start(),
+                        (nodeId, context) ->
+                                SearchCodec.call(peers, nodeId, context, target, query)));
+    }
+
+    /// Looks up an offset. Requires `DESCRIBE` on the topic.
+    public CompletableFuture<ListOffsetsOutcome.Found> listOffsets(
+            RequestContext caller, ReadTarget partition, OffsetQuery query) {
+        var target = target(caller, partition, Operation.DESCRIBE);
+        return offsets.lookUp(withTimeout(caller, 0), target, query);
+    }
+
+    /// Returns this node's replica, to read its records or producers. Requires `READ` on the topic.
+    ///
+    /// @throws ApiException also as described for [RequestPartitionResolver#replica]
+    public LocalReplica replicaForRecords(
+            RequestContext caller, RequestedTopic topic, int partition) {
+        return replica(resolver.topic(topic, caller, Operation.READ), partition);
+    }
+
+    /// Like [#replicaForRecords], but only to look up offsets. Requires `DESCRIBE` on the topic.
+    public LocalReplica replicaForOffsets(
+            RequestContext caller, RequestedTopic topic, int partition) {
+        return replica(resolver.topic(topic, caller, Operation.DESCRIBE), partition);
+    }
+
+    /// Returns an in-sync follower in the consumer's rack (KIP-392), or empty if this node should
+    /// serve the consumer itself.
+    ///
+    /// @param rack the consumer's rack; empty if it did not send one
+    public Optional<BrokerRegistration> preferredReadReplica(TopicIdPartition id, String rack) {
+        return resolver.preferredReadReplica(id, rack).map(BrokerState::registration);
+    }
+
+    private LocalReplica replica(ResolvedTopic topic, int partition) {
+        return new LocalReplica(
+                topic, resolver.replica(topic.partition(partition), OptionalInt.empty()));
+    }
+
+    Partition replica(RouteTarget target) {
+        return resolver.replica(target.partition(), target.errors().requestEpoch());
+    }
+
+    RouteTarget target(RequestContext caller, ReadTarget requested, Operation operation) {
+        var topic = resolver.topic(requested.topic(), caller, operation);
+        return RouteTarget.of(topic, requested.partition(), requested.leaderEpoch());
+    }
+
+    private static RequestContext withTimeout(RequestContext caller, long waitMs) {
+        return caller.withTimeout(StreamTimer.nowMs(), ApiLimits.ACK_TIMEOUT_MS + waitMs);
+    }
+
+    static void requireNonNegative(String field, int value) {
+        if (value < 0) {
+            throw new ApiException(ApiError.badField(field, "must be 0 or more, not " + value));
+        }
+    }
+}

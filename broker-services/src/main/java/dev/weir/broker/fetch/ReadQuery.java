@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.fetch;
+
+import dev.weir.broker.routing.ReadStartPosition;
+import dev.weir.record.Record;
+
+import java.util.List;
+
+/// The parameters of a single read of decoded records.
+///
+/// @param maxRecords the maximum number of records, or 0 for the default
+/// @param maxBytes the maximum size of their keys, values and headers, or 0 for the node's limit
+/// @param maxWaitMs how long to wait if there are no records yet
+public record ReadQuery(ReadStartPosition start, int maxRecords, int maxBytes, int maxWaitMs) {
+
+    /// The records of a read, which share no memory with the log.
+    ///
+    /// @param nextOffset the offset at which the next read continues
+    public record Result(List<Record> records, long nextOffset, ReadBounds bounds) {}
+
+    /// @throws ApiException `INVALID_REQUEST` if a limit is negative
+    public ReadQuery {
+        FetchService.requireNonNegative("max_records", maxRecords);
+        FetchService.requireNonNegative("max_bytes", maxBytes);
+        FetchService.requireNonNegative("max_wait_ms", maxWaitMs);
+    }
+}

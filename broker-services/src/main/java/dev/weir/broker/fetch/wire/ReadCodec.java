@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.fetch.wire;
+
+import dev.weir.api.v1.FetchServiceGrpc;
+import dev.weir.api.v1.ReadRequest;
+import dev.weir.api.v1.ReadResponse;
+import dev.weir.broker.fetch.ReadBounds;
+import dev.weir.broker.fetch.ReadQuery;
+import dev.weir.broker.net.PeerClient;
+import dev.weir.broker.net.TopicRefs;
+import dev.weir.broker.routing.RouteTarget;
+import dev.weir.broker.routing.wire.StartPositionProtos;
+import dev.weir.broker.security.RequestContext;
+
+import java.util.concurrent.CompletableFuture;
+
+/// Converts single reads to and from the `Read` RPC.
+public final class ReadCodec {
+
+    private ReadCodec() {}
+
+    /// Sends a read to another node; see [PeerClient#call].
+    public static CompletableFuture<ReadQuery.Result> call(
+            PeerClient peers,
+            int nodeId,
+            RequestContext caller,
+            RouteTarget target,
+            ReadQuery query) {
+        var request =
+                ReadRequest.newBuilder()
+                        .setTopic(TopicRefs.ref(target.partition().topicId()))
+                        .setPartition(target.partition().partition())
+                        .setStart(StartPositionProtos.toProto(query.start()))
+                        .setMaxRecords(query.maxRecords())
+                        .setMaxBytes(query.maxBytes())
+                        .setMaxWaitMs(query.maxWaitMs());
+        target.errors().requestEpoch().ifPresent(request::setLeaderEpoch);
+        var method = FetchServiceGrpc.getReadMethod();
+        return peers.call(nodeId, caller, method, request.build(), ReadCodec::result);
+    }
+
+    /// Returns the query in a request.
+    ///
+    /// @throws ApiException `INVALID_REQUEST` if the start is missing or a limit is negative
+    public static ReadQuery query(ReadRequest request) {
+        var start = StartPositionProtos.fromProto("start", request.getStart());
+        return new ReadQuery(
+                start, request.getMaxRecords(), request.getMaxBytes(), request.getMaxWaitMs());
+    }
+
+    public static ReadResponse response(ReadQuery.Result result) {
+        return ReadResponse.newBuilder()
+                .addAllRecords(result.records().stream().map(RecordProtos::wrap).toList())
+                .setNextOffset(result.nextOffset())
+                .setHighWatermark(result.bounds().highWatermark())
+                .setLogStartOffset(result.bounds().logStartOffset())
+                .setLeaderEpoch(result.bounds().leaderEpoch())
+                .build();
+    }
+
+    private static ReadQuery.Result result(ReadResponse response) {
+        return new ReadQuery.Result(
+                response.getRecordsList().stream().map(RecordProtos::decode).toList(),
+                response.getNextOffset(),
+                new ReadBounds(
+                        response.getHighWatermark(),
+                        response.getLogStartOffset(),
+                        response.getLeaderEpoch()));
+    }
+}
