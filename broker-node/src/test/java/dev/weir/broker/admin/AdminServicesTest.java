@@ -14,6 +14,7 @@ import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.routing.OffsetLookupService;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
+import dev.weir.broker.security.Authorizer.Resource;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.broker.security.TestCallers;
 import dev.weir.metadata.controller.core.CommandOutcome;
@@ -21,6 +22,8 @@ import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.PartitionCreated;
+import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
 
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -36,6 +39,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -123,6 +127,52 @@ class AdminServicesTest {
                                                         caller)))
                 .isEqualTo(ErrorReason.INVALID_REQUEST);
         assertThat(submitted).isEmpty();
+    }
+
+    @Test
+    void electionOfAllPartitionsReportsOnlyTopicsThatCallerMayDescribe() {
+        var state = PartitionState.builder(List.of(1), List.of(new UUID(2, 1))).build();
+        var open = new UUID(1, 1);
+        var secret = new UUID(1, 2);
+        var image =
+                ClusterImage.EMPTY.with(
+                        List.of(
+                                new TopicCreated(open, "open"),
+                                new PartitionCreated(open, 0, state),
+                                new TopicCreated(secret, "secret"),
+                                new PartitionCreated(secret, 0, state)));
+        var controller =
+                new StubMetadataSource(image) {
+                    @Override
+                    public CompletionStage<CommandOutcome> submit(
+                            ControllerCommand command, Duration timeout) {
+                        var elect =
+                                (ControllerCommand.ElectLeaders)
+                                        ((ControllerCommand.Attributed) command).command();
+                        var changed = new TreeSet<>(elect.partitions());
+                        // The second round has nothing left to elect.
+                        if (!submitted.isEmpty()) {
+                            changed.clear();
+                        }
+                        submitted.add(elect);
+                        return CompletableFuture.completedStage(
+                                new CommandOutcome.Committed(
+                                        new CommandResult.LeadersElected(changed), COMMITTED_AT));
+                    }
+                };
+        appliedOffsets.advance(COMMITTED_AT);
+        var access =
+                new AccessControl(
+                        (_, action) -> !action.resource().equals(new Resource.Topic("secret")));
+        var cluster =
+                new ClusterAdminService(
+                        controller, access, new CommandSubmitter(controller, appliedOffsets));
+
+        var elected =
+                cluster.electLeaders(
+                        Optional.empty(), ElectionKind.PREFERRED, TestCallers.ANONYMOUS);
+
+        assertThat(elected.toCompletableFuture().join().partitions()).containsOnlyKeys("open");
     }
 
     private static TopicAdminService.NewTopic topic(String name, int partitions) {
