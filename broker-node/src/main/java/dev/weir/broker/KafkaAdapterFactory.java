@@ -30,6 +30,7 @@ import dev.weir.broker.kafka.records.ProduceHandler;
 import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.produce.ProduceService;
+import dev.weir.broker.produce.ProducerIdService;
 import dev.weir.broker.reassignment.ReassignmentService;
 import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.kafka.KafkaApi;
@@ -53,6 +54,7 @@ final class KafkaAdapterFactory {
     private final RequestPartitionResolver router;
 
     private final ProduceService produceService;
+    private final ProducerIdService producerIds;
     private final FetchService fetch;
     private final AdminServices admin;
     private final MetadataReadService metadata;
@@ -66,6 +68,7 @@ final class KafkaAdapterFactory {
             ServiceWiring.Dependencies dependencies,
             RequestPartitionResolver router,
             ProduceService produceService,
+            ProducerIdService producerIds,
             FetchService fetch,
             AdminServices admin,
             ReassignmentService reassignments,
@@ -79,6 +82,7 @@ final class KafkaAdapterFactory {
         this.router = router;
 
         this.produceService = produceService;
+        this.producerIds = producerIds;
         this.fetch = fetch;
         this.admin = admin;
         this.reassignments = reassignments;
@@ -179,6 +183,6 @@ final class KafkaAdapterFactory {
                 .register(
                         KafkaApi.INIT_PRODUCER_ID,
                         InitProducerIdRequestData::new,
-                        new InitProducerIdHandler(dependencies.producerIds()));
+                        new InitProducerIdHandler(producerIds));
     }
 }

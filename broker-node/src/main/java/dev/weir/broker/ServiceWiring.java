@@ -58,8 +58,9 @@ import dev.weir.broker.net.NodeChannels;
 import dev.weir.broker.net.PeerChannels;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.problem.NodeProblemRegistry;
-import dev.weir.broker.produce.NodeForwardingEnvironment;
 import dev.weir.broker.produce.ProduceService;
+import dev.weir.broker.produce.ProducerIdService;
+import dev.weir.broker.produce.wire.UpstreamProduceStream;
 import dev.weir.broker.reassignment.ReassignmentService;
 import dev.weir.broker.routing.ForwardingResources;
 import dev.weir.broker.routing.LeaderRouter;
@@ -244,7 +245,10 @@ public final class ServiceWiring implements AutoCloseable {
                         configs,
                         offsets);
 
-        var produce = wireProduce();
+        var producerIds =
+                new ProducerIdService(
+                        dependencies.producerIds(), dependencies.metadata()::image, access);
+        var produce = wireProduce(producerIds);
 
         var fetch = wireFetch();
 
@@ -266,6 +270,7 @@ public final class ServiceWiring implements AutoCloseable {
                         dependencies,
                         resolver,
                         produce,
+                        producerIds,
                         fetch,
                         adminServices,
                         reassignments,
@@ -276,9 +281,10 @@ public final class ServiceWiring implements AutoCloseable {
                         timers);
     }
 
-    private ProduceService wireProduce() {
+    private ProduceService wireProduce(ProducerIdService producerIds) {
         var service =
-                new ProduceService(resolver, new NodeForwardingEnvironment(forwarding), resources);
+                new ProduceService(
+                        resolver, router, UpstreamProduceStream.Connector.of(peers), resources);
         // The partition enforces a lower topic limit itself, after compression.
         var encoder =
                 new ProtoRecordBatchEncoder(
@@ -297,8 +303,7 @@ public final class ServiceWiring implements AutoCloseable {
                         timers,
                         streams);
         serveOnBothListeners(
-                StreamMarshallerBindings.bind(
-                        new ProduceGrpcHandler(produce, access, dependencies.producerIds())));
+                StreamMarshallerBindings.bind(new ProduceGrpcHandler(produce, producerIds)));
         return service;
     }
 

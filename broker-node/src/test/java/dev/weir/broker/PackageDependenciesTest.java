@@ -57,7 +57,7 @@ class PackageDependenciesTest {
                     // The runtime of coordinators, which knows none of the services that use it.
                     "coordinator: metadata",
                     // Services.
-                    "produce: error limits metrics routing security",
+                    "produce: error limits metadata metrics net routing security GRPC",
                     "fetch: error limits metrics net routing security GRPC",
                     "admin: config error limits metadata metrics problem routing security",
                     "group: coordinator error limits metadata routing security",

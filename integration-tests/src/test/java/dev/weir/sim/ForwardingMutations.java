@@ -21,21 +21,20 @@ final class ForwardingMutations {
                             "a batch overtakes batches that are still in flight to an old leader",
                             "N U",
                             "ForwardQueue",
-                            "inFlight == 0 ? resolveLeader(leadership, nowMs) :"
-                                    + " canPipeline(leadership)",
-                            "resolveLeader(leadership, nowMs)"),
+                            "inFlight > 0 && state != State.CONFIRMED",
+                            "inFlight > 0 && state == State.UNCONFIRMED"),
                     inForwarding(
                             "batches are pipelined to a leader that is not yet confirmed",
                             "N U",
                             "ForwardQueue",
-                            "isLeaderConfirmed &= leader.equals(target);",
-                            "isLeaderConfirmed = true;"),
+                            "state = State.UNCONFIRMED;",
+                            "state = State.CONFIRMED;"),
                     inForwarding(
                             "a batch that the local replica rejected is queued behind newer ones",
                             "N U",
                             "ForwardQueue",
-                            "while (batch.options.isReturned() && index > 0",
-                            "while (batch.options.isReturned() && index > 99_999"),
+                            "while (isReturned && index > 0",
+                            "while (isReturned && index > 99_999"),
                     inForwarding(
                             "a batch goes to the local replica while others are being forwarded",
                             "N U",
@@ -52,29 +51,28 @@ final class ForwardingMutations {
                             "a batch without a sequence number is retried although it may be"
                                     + " stored",
                             "F1 N",
-                            "ForwardingStateMachine",
-                            "if (batch.isSequenced()) {",
-                            "if (epoch < 99_999) {"),
+                            "ForwardQueue",
+                            "case UNKNOWN -> batch.producerId >= 0;",
+                            "case UNKNOWN -> true;"),
                     inForwarding(
                             "a batch is sent again after its response",
                             "Z F1",
                             "ForwardQueue",
-                            "batches.remove(batch);",
-                            "batches.remove(null);"),
+                            "confirmLeader(); batches.remove(batch);",
+                            "confirmLeader();"),
                     inForwarding(
                             "a sequence gap caused by a retriable rejection is reported to the"
                                     + " producer",
                             "U",
-                            "ForwardingStateMachine",
-                            "rejection == RejectionKind.GAP &&"
-                                    + " queue.hasEarlierBatchOfProducer(batch)",
-                            "rejection == RejectionKind.GAP && queue.isEmpty()"),
+                            "ForwardQueue",
+                            "case GAP -> hasEarlierBatchOfProducer(batch);",
+                            "case GAP -> false;"),
                     inForwarding(
                             "a batch that may be stored is reported as rejected",
                             "A3",
-                            "ForwardingStateMachine",
-                            "isKnown ? failure : Failure.UNKNOWN",
-                            "isKnown ? failure : failure"),
+                            "ForwardedBatch",
+                            "return isMaybeStored && !isRejectedForGap;",
+                            "return false;"),
                     new Mutation(
                             "a local replica that has not yet become leader receives the second"
                                     + " batch",
@@ -87,11 +85,11 @@ final class ForwardingMutations {
     /// build time.
     static final List<Mutation> RARE =
             List.of(
-                    inForwarding(
+                    new Mutation(
                             "a response to an earlier attempt is accepted",
-                            "Z A3 BROKEN",
-                            "ForwardingStateMachine",
-                            "inFlight.remove(batch.requestId);",
+                            "Z A3 N BROKEN",
+                            "broker-services/src/main/java/dev/weir/broker/produce/ProduceForwarder.java",
+                            "each.remove();",
                             ""),
                     inForwarding(
                             "a batch goes to the local replica while batches of another epoch are"

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.routing.core.Leadership;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.record.RecordBatch;
@@ -124,13 +123,6 @@ final class ForwardingPartitionModel {
             activeEpoch = newLeader.epoch;
             commitSoon(newLeader.epoch);
         }
-    }
-
-    /// Returns the leadership according to the gateway's image.
-    Leadership leadership() {
-        return image.node == NO_LEADER
-                ? new Leadership.NoLeader(image.epoch)
-                : new Leadership.Leader(image.node, image.epoch);
     }
 
     /// Returns the partition's state according to the gateway's image.

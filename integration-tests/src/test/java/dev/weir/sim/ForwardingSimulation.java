@@ -5,6 +5,7 @@ import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.limits.RequestResources;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.produce.ProduceService;
+import dev.weir.broker.routing.LeaderRouter;
 import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
@@ -21,7 +22,8 @@ import java.util.List;
 import java.util.UUID;
 
 /// Simulates producers that send all their batches to one node, which forwards them while partition
-/// leaders change. The real [ProduceService] runs over models of the partitions and the network.
+/// leaders change. The real [ProduceService] and [LeaderRouter] run over models of the partitions
+/// and the network.
 ///
 /// The invariants are:
 /// - `A1`: an acknowledged batch is committed at the acknowledged offset.
@@ -30,7 +32,7 @@ import java.util.UUID;
 /// - `N`: the batches of a connection are stored in the order in which they were sent.
 /// - `U`: a sequence gap is reported only after an earlier batch has failed or may be lost.
 /// - `H`: every batch gets a response, unless its connection was closed.
-/// - `Z`: a batch is completed and its buffer is released at most once, and no buffer leaks.
+/// - `Z`: a batch is completed at most once, and its buffer is released once, before that.
 final class ForwardingSimulation {
 
     /// The node to which the producers connect. Like the others, it is sometimes the leader.
@@ -74,12 +76,13 @@ final class ForwardingSimulation {
         }
         onImageChanged();
         var access = new AccessControl(Authorizer.ALLOW_ALL);
-        var router = new RequestPartitionResolver(GATEWAY, () -> image, net, access);
+        var resolver = new RequestPartitionResolver(GATEWAY, () -> image, net, access);
         // The service uses only the meters; the adapters enforce the limits and budgets.
         var resources =
                 new RequestResources(
                         new ApiLimits(1, 1, 1, 1, 1, 1, 1, 1), 1, null, null, new Meters());
-        produceService = new ProduceService(router, net, resources);
+        var router = new LeaderRouter(GATEWAY, resolver::leader, net);
+        produceService = new ProduceService(resolver, router, net, resources);
         for (int i = 0; i < 3; i++) {
             producers.add(new SimForwardingProducer(this, i > 0));
         }

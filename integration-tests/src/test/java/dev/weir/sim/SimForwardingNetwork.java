@@ -2,9 +2,8 @@
 package dev.weir.sim;
 
 import dev.weir.broker.error.PartitionErrors;
-import dev.weir.broker.produce.ForwardingEnvironment;
-import dev.weir.broker.routing.UpstreamProduceStream;
-import dev.weir.broker.routing.core.Leadership;
+import dev.weir.broker.produce.wire.UpstreamProduceStream;
+import dev.weir.broker.routing.LeaderRouter;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.record.RecordBatch;
@@ -33,7 +32,8 @@ import java.util.concurrent.CompletableFuture;
 
 /// Models the environment of the forwarding node in [ForwardingSimulation]: its local replicas, and
 /// its streams to other nodes. Streams preserve order but can stall and break.
-final class SimForwardingNetwork implements ForwardingEnvironment, PartitionRegistry {
+final class SimForwardingNetwork
+        implements UpstreamProduceStream.Connector, LeaderRouter.Scheduler, PartitionRegistry {
 
     /// The maximum number of in-flight requests per stream.
     private static final int WINDOW = 6;
@@ -96,16 +96,6 @@ final class SimForwardingNetwork implements ForwardingEnvironment, PartitionRegi
     }
 
     // ------------------------------------------------------------------ leaders
-
-    @Override
-    public int nodeId() {
-        return ForwardingSimulation.GATEWAY;
-    }
-
-    @Override
-    public Leadership leaderOf(TopicIdPartition partition) {
-        return partition(partition).leadership();
-    }
 
     @Override
     public Optional<UpstreamProduceStream> open(

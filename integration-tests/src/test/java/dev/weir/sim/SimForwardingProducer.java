@@ -160,6 +160,12 @@ final class SimForwardingProducer {
                 simulation.reportViolation(
                         "Z", "batch " + number + " was completed twice: " + outcome, null);
             }
+            if (!isReleased) {
+                simulation.reportViolation(
+                        "Z",
+                        "batch " + number + " was completed before its buffer was released",
+                        null);
+            }
             isCompleted = true;
         }
 

@@ -6,15 +6,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.EmptyPartitionRegistry;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.TestResources;
 import dev.weir.broker.net.ContextHeader;
+import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.net.TopicRefs;
-import dev.weir.broker.produce.NodeForwardingEnvironment;
 import dev.weir.broker.produce.ProduceBatchListener;
 import dev.weir.broker.produce.ProduceService;
 import dev.weir.broker.produce.ProduceSession;
-import dev.weir.broker.routing.ForwardingResources;
+import dev.weir.broker.produce.wire.UpstreamProduceStream;
+import dev.weir.broker.routing.LeaderRouter;
+import dev.weir.broker.routing.ManualScheduler;
 import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.AccessControl;
@@ -60,6 +61,7 @@ class ForwardedProduceTest {
     private final FakeProduceLeader two = new FakeProduceLeader();
     private final Map<Integer, Channel> peers = new HashMap<>();
     private final StreamTimer timers = new StreamTimer();
+    private LeaderRouter.Scheduler scheduler = LeaderRouter.Scheduler.of(timers);
     private volatile Leadership leadership = new Leadership.Leader(1, 0);
     private ProduceSession session;
 
@@ -113,19 +115,15 @@ class ForwardedProduceTest {
     }
 
     private ProduceSession session(long deadlineMs) {
-        var forwarding =
-                new ForwardingResources(
-                        SELF,
-                        _ -> leadership,
-                        nodeId -> Optional.ofNullable(peers.get(nodeId)),
-                        timers,
-                        new FetchMemoryLimiter(1 << 20));
+        var leaders = new LeaderRouter(SELF, _ -> leadership, scheduler);
+        var connector =
+                UpstreamProduceStream.Connector.of(
+                        new PeerClient(nodeId -> Optional.ofNullable(peers.get(nodeId))));
         var access = new AccessControl(Authorizer.ALLOW_ALL);
         var router =
                 new RequestPartitionResolver(
                         SELF, () -> ClusterImage.EMPTY, new EmptyPartitionRegistry(), access);
-        return new ProduceService(
-                        router, new NodeForwardingEnvironment(forwarding), TestResources.create())
+        return new ProduceService(router, leaders, connector, TestResources.create())
                 .openSession(TestCallers.client("anna", deadlineMs));
     }
 
@@ -139,7 +137,7 @@ class ForwardedProduceTest {
 
     private RecordingListener send(ByteBuffer batch, long timeoutMs) {
         var listener = new RecordingListener();
-        long deadlineMs = StreamTimer.nowMs() + timeoutMs;
+        long deadlineMs = scheduler.nowMs() + timeoutMs;
         var options = new ProduceSession.Options(Acks.ALL, OptionalInt.empty(), deadlineMs);
         session.append(topic(), partition.partition(), batch, options, listener);
         return listener;
@@ -451,6 +449,131 @@ class ForwardedProduceTest {
         session.stop();
 
         assertThat(listener.awaitReason()).isEqualTo(ErrorReason.NODE_STOPPING);
+    }
+
+    private ManualScheduler useManualScheduler() {
+        var manual = new ManualScheduler();
+        scheduler = manual;
+        session.close();
+        session = session(RequestContext.NO_DEADLINE);
+        return manual;
+    }
+
+    @Test
+    void remembersConfirmedLeaderWhileBrieflyIdle() {
+        var clock = useManualScheduler();
+        var first = sendSequenced(0);
+        one.next().store();
+        first.awaitReceipt();
+
+        clock.advance(900);
+        sendSequenced(1);
+        sendSequenced(2);
+
+        assertThat(one.next().value()).isEqualTo("v1");
+        assertThat(one.next().value()).isEqualTo("v2");
+    }
+
+    @Test
+    void idleSessionKeepsNoRouteAndNoTimer() {
+        var clock = useManualScheduler();
+        var first = sendSequenced(0);
+        one.next().store();
+        first.awaitReceipt();
+
+        clock.advance(1_500);
+
+        assertThat(clock.pendingTimers()).isZero();
+    }
+
+    @Test
+    void batchThatMayBeStoredWaitsForLeaderUntilItsDeadline() {
+        var clock = useManualScheduler();
+        var maybeStored = sendSequenced(0);
+        var received = one.next();
+        leadership = new Leadership.NoLeader(1);
+        received.reject(ApiError.of(ErrorReason.OUTCOME_UNKNOWN, "leadership ended"));
+        var unsent = sendSequenced(1);
+
+        clock.advance(20_000);
+        leadership = new Leadership.Leader(2, 2);
+        clock.advance(5);
+
+        assertThat(unsent.awaitReason()).isEqualTo(ErrorReason.NO_LEADER);
+        two.next().store();
+        maybeStored.awaitReceipt();
+    }
+
+    @Test
+    void replacedLeaderMayStillRespondToUnsequencedBatch() {
+        var clock = useManualScheduler();
+        var listener = send(TestApiClient.batch("once"));
+        var received = one.next();
+
+        leadership = new Leadership.Leader(2, 1);
+        clock.advance(250);
+        received.store();
+
+        listener.awaitReceipt();
+    }
+
+    @Test
+    void unsequencedBatchFailsAsUnknownAtDeadline() {
+        var clock = useManualScheduler();
+        var listener = send(TestApiClient.batch("once"), 1_000);
+        one.next();
+
+        clock.advance(1_000);
+
+        assertThat(listener.awaitReason()).isEqualTo(ErrorReason.OUTCOME_UNKNOWN);
+    }
+
+    @Test
+    void ignoresResponseToEarlierAttempt() {
+        var clock = useManualScheduler();
+        var listener = sendSequenced(0);
+        var earlier = one.next();
+        leadership = new Leadership.Leader(2, 1);
+        clock.advance(400);
+        var later = two.next();
+
+        earlier.reject(ApiError.of(ErrorReason.NOT_ENOUGH_REPLICAS, "one of two"));
+        assertThat(listener.isCompleted()).isFalse();
+        later.store();
+
+        listener.awaitReceipt();
+    }
+
+    @Test
+    void smallBatchDoesNotOvertakeBatchThatWaitsForCredit() {
+        var value = "x".repeat(900_000);
+        sendSequenced(0);
+        one.next().store();
+        for (int i = 1; i <= 5; i++) {
+            send(TestApiClient.sequenced(7, 0, i, value));
+        }
+        sendSequenced(6);
+        var first = one.next();
+        for (int i = 2; i <= 4; i++) {
+            one.next();
+        }
+        assertThat(one.waiting()).isZero();
+
+        first.store();
+
+        assertThat(one.next().value()).hasSameSizeAs(value);
+        assertThat(one.next().value()).isEqualTo("v6");
+    }
+
+    @Test
+    void dropsBatchSubmittedAfterClose() {
+        session.close();
+
+        var listener = sendSequenced(0);
+
+        assertThat(listener.released).hasValue(1);
+        assertThat(listener.isCompleted()).isFalse();
+        assertThat(one.waiting()).isZero();
     }
 
     @Test

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.TestResources;
-import dev.weir.broker.produce.NodeForwardingEnvironment;
+import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.produce.ProduceBatchListener;
 import dev.weir.broker.produce.ProduceService;
 import dev.weir.broker.produce.ProduceSession;
-import dev.weir.broker.routing.ForwardingResources;
+import dev.weir.broker.produce.wire.UpstreamProduceStream;
+import dev.weir.broker.routing.LeaderRouter;
 import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
@@ -74,17 +74,13 @@ class LocalAndForwardedOrderingTest {
     private final RequestPartitionResolver router =
             new RequestPartitionResolver(
                     SELF, () -> image, new OnePartition(), new AccessControl(Authorizer.ALLOW_ALL));
-    private final ForwardingResources forwarding =
-            new ForwardingResources(
-                    SELF,
-                    router::leader,
-                    _ -> Optional.of(other.channel()),
-                    timers,
-                    new FetchMemoryLimiter(1 << 20));
     private final ProduceSession session =
             new ProduceService(
                             router,
-                            new NodeForwardingEnvironment(forwarding),
+                            new LeaderRouter(
+                                    SELF, router::leader, LeaderRouter.Scheduler.of(timers)),
+                            UpstreamProduceStream.Connector.of(
+                                    new PeerClient(_ -> Optional.of(other.channel()))),
                             TestResources.create())
                     .openSession(TestCallers.client("anna", RequestContext.NO_DEADLINE));
 

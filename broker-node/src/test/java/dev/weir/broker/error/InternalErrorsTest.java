@@ -13,11 +13,13 @@ import dev.weir.broker.EmptyPartitionRegistry;
 import dev.weir.broker.api.TestApiClient;
 import dev.weir.broker.grpc.CallerInterceptor;
 import dev.weir.broker.grpc.UnaryCallExecutor;
+import dev.weir.broker.grpc.produce.ProduceCall;
 import dev.weir.broker.grpc.produce.ProduceRequestDispatcher;
-import dev.weir.broker.grpc.produce.ProduceResponseCallback;
 import dev.weir.broker.grpc.produce.ProtoRecordBatchEncoder;
+import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.limits.TestResources;
+import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.produce.ProduceService;
 import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.AccessControl;
@@ -49,33 +51,32 @@ class InternalErrorsTest {
         var router =
                 new RequestPartitionResolver(
                         1, () -> ClusterImage.EMPTY, new EmptyPartitionRegistry(), access);
-        var produceService = new ProduceService(router, null, TestResources.create());
+        var produceService = new ProduceService(router, null, null, TestResources.create());
         var encoder = new ProtoRecordBatchEncoder(_ -> 1 << 20, System::currentTimeMillis);
         var requests = new ProduceRequestDispatcher(produceService, encoder);
         var received = new ArrayList<String>();
+        var budget = new MemoryBudget(100);
+        budget.charge(10);
 
         requests.produce(
                 ProduceRequest.newBuilder().setTopic(TestApiClient.topic("t")).build(),
                 produceService.openSession(TestCallers.node()),
                 RequestContext.NO_DEADLINE,
-                new ProduceResponseCallback() {
-                    @Override
-                    public void onBytesReleased() {
-                        received.add("released");
-                    }
+                new ProduceCall(budget, 10, new RequestMeters() {}) {
 
                     @Override
-                    public void onAccepted(List<Receipt> receipts, List<RecordPosition> positions) {
+                    protected void respond(List<Receipt> receipts, List<RecordPosition> positions) {
                         received.add("accepted");
                     }
 
                     @Override
-                    public void onRejected(ApiError error) {
+                    protected void respond(ApiError error) {
                         received.add(error.reason().name());
                     }
                 });
 
-        assertThat(received).containsExactlyInAnyOrder("released", "INTERNAL_ERROR");
+        assertThat(received).containsExactly("INTERNAL_ERROR");
+        assertThat(budget.usedBytes()).isZero();
     }
 
     @Test

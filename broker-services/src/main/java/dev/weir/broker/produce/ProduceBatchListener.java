@@ -11,8 +11,8 @@ import java.util.List;
 /// May be called on any thread and must not block.
 public interface ProduceBatchListener {
 
-    /// Called at most once, when the batch's buffer is no longer needed. The final outcome implies
-    /// this too.
+    /// Called exactly once, when the batch's buffer is no longer needed. This is before the
+    /// outcome, and also happens if there is none because the session was closed.
     default void onBytesReleased() {}
 
     /// Called when the batch has been stored, on this node or another.

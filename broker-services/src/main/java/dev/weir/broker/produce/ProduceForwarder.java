@@ -2,21 +2,14 @@
 package dev.weir.broker.produce;
 
 import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.error.PartitionErrors;
-import dev.weir.broker.produce.core.ForwardEffect;
-import dev.weir.broker.produce.core.ForwardedBatch;
-import dev.weir.broker.produce.core.ForwardingContext;
-import dev.weir.broker.produce.core.ForwardingStateMachine;
-import dev.weir.broker.produce.core.ForwardingStateMachine.RejectionKind;
-import dev.weir.broker.routing.LeaderErrors;
-import dev.weir.broker.routing.UpstreamProduceStream;
-import dev.weir.broker.routing.core.Leadership;
+import dev.weir.broker.produce.wire.UpstreamProduceStream;
+import dev.weir.broker.routing.LeaderRouter;
+import dev.weir.broker.routing.Route;
+import dev.weir.broker.routing.RouteTarget;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.SerialExecutor;
-import dev.weir.replica.ProduceListener;
-import dev.weir.replica.ProduceParams;
+import dev.weir.replica.Partition;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ProduceReceipt;
 import dev.weir.replica.storage.PartitionRegistry;
@@ -25,61 +18,67 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import java.util.ArrayDeque;
+import java.nio.ByteBuffer;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
-import java.util.function.Supplier;
+import java.util.Set;
+import java.util.function.Predicate;
 
 /// Forwards one produce session's batches to the leaders of partitions that this node does not
 /// lead.
 ///
-/// [ForwardingStateMachine] makes the decisions. This class owns the streams (one per leader), the
-/// timers and the buffers. Waiting batches stay charged to the node's memory budget and are bounded
-/// by the producer's credit.
+/// It has a [PartitionForwarder] for each partition in use, and owns what they share: the streams
+/// (one per leader) and the timer for the batches' deadlines. Waiting batches stay charged to the
+/// node's memory budget and are bounded by the producer's credit.
 ///
 /// Thread-safe: events run in a [SerialExecutor], possibly on the thread that submits them.
 final class ProduceForwarder implements UpstreamProduceStream.Listener {
 
     private static final Logger LOG = LoggerFactory.getLogger(ProduceForwarder.class);
 
-    private final ForwardingEnvironment locator;
-    private final PartitionRegistry partitions;
+    /// The interval between checks of the deadlines, while any partition is in use.
+    private static final long EXPIRY_INTERVAL_MS = 100;
+
+    /// A batch that is waiting for a response.
+    private record InFlight(
+            PartitionForwarder partition, Route.Attempt attempt, ForwardedRequest request) {}
+
+    private final LeaderRouter router;
+    private final UpstreamProduceStream.Connector connector;
+    private final PartitionRegistry replicas;
     private final RequestContext caller;
     private final SerialExecutor executor = new SerialExecutor(Runnable::run);
     private final BatchRouteTable routes = new BatchRouteTable();
-    private final ForwardingStateMachine<TopicIdPartition, ForwardedRequest> stateMachine =
-            new ForwardingStateMachine<>();
-    private final ArrayDeque<ForwardEffect<TopicIdPartition, ForwardedRequest>> effects =
-            new ArrayDeque<>();
+    private final Map<TopicIdPartition, PartitionForwarder> partitions = new LinkedHashMap<>();
     private final Map<Integer, UpstreamProduceStream> upstreams = new HashMap<>();
-    private final ForwardingContext<TopicIdPartition> context = new LiveContext();
+
+    /// By request id. Each attempt has a new id, so a response to an earlier one matches nothing.
+    private final Map<Long, InFlight> inFlight = new LinkedHashMap<>();
+
+    /// The partitions whose next batch is waiting for a stream to become ready or to have credit.
+    private final Set<PartitionForwarder> held = new LinkedHashSet<>();
+
+    private long lastRequestId;
+    private boolean isExpiryScheduled;
+    private boolean isStopping;
+    private boolean isClosed;
 
     ProduceForwarder(
-            ForwardingEnvironment locator, PartitionRegistry partitions, RequestContext caller) {
-        this.locator = locator;
-        this.partitions = partitions;
+            LeaderRouter router,
+            UpstreamProduceStream.Connector connector,
+            PartitionRegistry replicas,
+            RequestContext caller) {
+        this.router = router;
+        this.connector = connector;
+        this.replicas = replicas;
         this.caller = caller;
     }
 
-    private final class LiveContext implements ForwardingContext<TopicIdPartition> {
-
-        @Override
-        public long nowMs() {
-            return locator.nowMs();
-        }
-
-        @Override
-        public Leadership leader(TopicIdPartition partition) {
-            return locator.leaderOf(partition);
-        }
-
-        @Override
-        public boolean isLocal(TopicIdPartition partition) {
-            return routes.isLocal(partition);
-        }
-    }
+    // ------------------------------------------------------------------ called by the session
 
     /// Tries to route a batch to the local replica in leader epoch `epoch`.
     ///
@@ -92,181 +91,225 @@ final class ProduceForwarder implements UpstreamProduceStream.Listener {
     /// instead.
     void onLocalEnded(TopicIdPartition partition) {
         if (routes.onLocalEnded(partition)) {
-            onReady();
+            execute(
+                    () -> {
+                        var forwarder = partitions.get(partition);
+                        if (forwarder != null) {
+                            forwarder.send();
+                        }
+                    });
         }
     }
 
-    /// Queues a batch for the partition's leader, behind the batches forwarded earlier.
+    /// Queues a batch for its partition's leader, behind the batches forwarded earlier.
     ///
-    /// @param isReturned whether the local replica rejected it; it is then queued behind other
-    ///   returned batches but ahead of all the rest
-    void forward(TopicIdPartition partition, ForwardedRequest request, boolean isReturned) {
-        routes.onForwardStarted(partition);
-        var options =
-                new ForwardedBatch.Options(request.producerId(), request.deadlineMs, isReturned);
-        var batch = new ForwardedBatch<>(partition, request, options, locator.nowMs());
-        execute(() -> stateMachine.onBatch(batch, context));
+    /// @param isReturned see [dev.weir.broker.produce.core.ForwardQueue#add]
+    void forward(SubmittedBatch batch, ByteBuffer bytes, boolean isReturned) {
+        routes.onForwardStarted(batch.partition);
+        var request = new ForwardedRequest(batch, bytes, nowMs());
+        execute(() -> add(request, isReturned));
+    }
+
+    private void add(ForwardedRequest request, boolean isReturned) {
+        var batch = request.batch;
+        if (isClosed) {
+            onForwardEnded(batch.partition);
+            batch.release();
+            return;
+        }
+        var partition = partitions.get(batch.partition);
+        if (partition == null) {
+            partition =
+                    new PartitionForwarder(this, new RouteTarget(batch.partition, batch.errors()));
+            partitions.put(batch.partition, partition);
+            scheduleExpiry();
+            partition.start();
+        }
+        partition.add(request, isReturned);
     }
 
     /// Rejects the batches that are waiting for a leader, because the node is shutting down.
     void stop() {
-        execute(() -> stateMachine.onStop(context));
+        execute(() -> isStopping = true);
     }
 
     /// Closes the upstream streams once the producer has disconnected or received all responses.
     void close() {
         execute(
                 () -> {
-                    upstreams.forEach(
-                            (nodeId, upstream) ->
-                                    upstream.close(!stateMachine.hasInFlight(nodeId)));
+                    isClosed = true;
+                    upstreams.forEach((nodeId, upstream) -> upstream.close(isDrained(nodeId)));
                     upstreams.clear();
-                    return stateMachine.onClose();
+                    partitions.values().forEach(PartitionForwarder::close);
+                    partitions.clear();
+                    inFlight.clear();
+                    held.clear();
                 });
     }
 
+    private boolean isDrained(int nodeId) {
+        return inFlight.values().stream().noneMatch(sent -> sent.attempt.nodeId() == nodeId);
+    }
+
+    // ------------------------------------------------------------------ responses and deadlines
+
     @Override
     public void onReady() {
-        execute(() -> stateMachine.onReady(context));
+        execute(this::resumeHeld);
     }
 
     @Override
     public void onStored(long requestId, ProduceReceipt receipt) {
-        execute(() -> stateMachine.onStored(requestId, receipt, context));
+        execute(() -> onResponse(requestId, receipt, null));
     }
 
     @Override
     public void onRejected(long requestId, ApiError error) {
-        execute(
-                () -> {
-                    var request = stateMachine.inFlightRequest(requestId);
-                    if (request != null) {
-                        request.lastRejection = error;
-                    }
-                    return stateMachine.onRejected(
-                            requestId,
-                            classify(error.reason()),
-                            LeaderErrors.epoch(error),
-                            context);
-                });
+        execute(() -> onResponse(requestId, null, error));
     }
 
-    private static RejectionKind classify(ErrorReason reason) {
-        if (LeaderErrors.isLeadershipError(reason)) {
-            return RejectionKind.NOT_LEADER;
+    private void onResponse(
+            long requestId, @Nullable ProduceReceipt receipt, @Nullable ApiError error) {
+        // Every response returns credit, also one that nobody waits for any more.
+        var sent = inFlight.remove(requestId);
+        if (sent == null) {
+            resumeHeld();
+            return;
         }
-        if (LeaderErrors.isSequenceGap(reason)) {
-            return RejectionKind.GAP;
+        if (receipt != null) {
+            sent.partition.onStored(sent.attempt, sent.request, receipt);
+        } else {
+            sent.partition.onRejected(sent.attempt, sent.request, error);
         }
-        return reason == ErrorReason.OUTCOME_UNKNOWN ? RejectionKind.UNKNOWN : RejectionKind.FINAL;
+        resumeHeld();
+        sent.partition.send();
+    }
+
+    private void resumeHeld() {
+        if (!held.isEmpty()) {
+            var resumed = List.copyOf(held);
+            held.clear();
+            resumed.forEach(PartitionForwarder::send);
+        }
     }
 
     @Override
     public void onEnded(UpstreamProduceStream upstream, Throwable cause) {
         execute(
                 () -> {
-                    LOG.debug(
-                            "Produce forwarding stream to node {} ended", upstream.nodeId(), cause);
-                    return upstreams.remove(upstream.nodeId(), upstream)
-                            ? stateMachine.onStreamEnded(upstream.nodeId(), context)
-                            : List.of();
-                });
-    }
-
-    private void execute(Supplier<List<ForwardEffect<TopicIdPartition, ForwardedRequest>>> event) {
-        executor.run(
-                () -> {
-                    effects.addAll(event.get());
-                    for (var next = effects.poll(); next != null; next = effects.poll()) {
-                        apply(next);
+                    int nodeId = upstream.nodeId();
+                    LOG.debug("Produce forwarding stream to node {} ended", nodeId, cause);
+                    if (upstreams.remove(nodeId, upstream)) {
+                        abandon(sent -> sent.attempt.nodeId() == nodeId);
+                        partitions.values().forEach(each -> each.onStreamEnded(nodeId));
                     }
                 });
     }
 
-    private void apply(ForwardEffect<TopicIdPartition, ForwardedRequest> effect) {
-        switch (effect) {
-            case ForwardEffect.Send<TopicIdPartition, ForwardedRequest> send ->
-                    effects.addAll(
-                            send.leader().nodeId() == locator.nodeId()
-                                    ? sendToLocalReplica(send)
-                                    : sendToNode(send));
-            case ForwardEffect.Stored<TopicIdPartition, ForwardedRequest>(
-                            var batch,
-                            var receipt) -> {
-                ended(batch);
-                batch.request().listener.onStored(receipt);
+    /// Stops waiting for the responses that match `filter`, so that their outcome is unknown.
+    private void abandon(Predicate<InFlight> filter) {
+        for (var each = inFlight.values().iterator(); each.hasNext(); ) {
+            var sent = each.next();
+            if (filter.test(sent)) {
+                each.remove();
+                sent.partition.onRejected(sent.attempt, sent.request, null);
             }
-            case ForwardEffect.Rejected<TopicIdPartition, ForwardedRequest>(
-                            var batch,
-                            var failure) -> {
-                ended(batch);
-                batch.request().listener.onRejected(batch.request().error(failure));
-            }
-            case ForwardEffect.Dropped<TopicIdPartition, ForwardedRequest>(var batch) ->
-                    ended(batch);
-            case ForwardEffect.ScheduleTimer<TopicIdPartition, ForwardedRequest>(var timer) ->
-                    locator.schedule(
-                            timer.delayMs(),
-                            () -> execute(() -> stateMachine.onTimer(timer, context)));
         }
     }
 
-    private void ended(ForwardedBatch<TopicIdPartition, ForwardedRequest> batch) {
-        routes.onForwardEnded(batch.partition());
-        batch.request().listener.onBytesReleased();
-    }
-
-    /// Appends a queued batch locally, because this node has become the leader.
-    private List<ForwardEffect<TopicIdPartition, ForwardedRequest>> sendToLocalReplica(
-            ForwardEffect.Send<TopicIdPartition, ForwardedRequest> send) {
-        var replica = partitions.find(send.batch().partition()).orElse(null);
-        if (replica == null) {
-            return stateMachine.onUnreachable(send, context);
+    private void scheduleExpiry() {
+        if (!isExpiryScheduled && !partitions.isEmpty()) {
+            isExpiryScheduled = true;
+            router.scheduler().schedule(EXPIRY_INTERVAL_MS, () -> execute(this::expire));
         }
-        var request = send.batch().request();
-        var next = stateMachine.onSent(send, context);
-        replica.produce(
-                new ProduceParams(
-                        request.batch.duplicate(),
-                        request.acks,
-                        OptionalInt.of(send.leader().epoch()),
-                        request.deadlineMs,
-                        request.keepsOffsets),
-                new LocalProduceListener(send.requestId(), request.errors()));
-        return next;
     }
 
-    private List<ForwardEffect<TopicIdPartition, ForwardedRequest>> sendToNode(
-            ForwardEffect.Send<TopicIdPartition, ForwardedRequest> send) {
-        var leader = send.leader();
-        var upstream = upstream(leader.nodeId());
-        if (upstream == null) {
-            return stateMachine.onUnreachable(send, context);
-        }
-        var request = send.batch().request();
-        var message =
-                new UpstreamProduceStream.Request(
-                        send.requestId(),
-                        send.batch().partition(),
-                        request.batch.duplicate(),
-                        request.acks,
-                        leader.epoch(),
-                        request.keepsOffsets);
-        return trySend(upstream, message)
-                ? stateMachine.onSent(send, context)
-                : stateMachine.onHeld(send);
+    private void expire() {
+        isExpiryScheduled = false;
+        // First, so that a listener that throws does not end the checks.
+        scheduleExpiry();
+        long nowMs = nowMs();
+        abandon(sent -> sent.request.isOverdue(nowMs));
+        // Partitions that are still held add themselves again.
+        held.clear();
+        partitions.values().removeIf(partition -> partition.expire(nowMs, isStopping));
     }
 
-    /// A send that fails midway may have reached the leader, so it counts as sent. The end of the
-    /// stream or the batch's deadline then resolves it.
-    private static boolean trySend(
-            UpstreamProduceStream upstream, UpstreamProduceStream.Request request) {
+    // ------------------------------------------------------------------ called by the partitions
+
+    /// Runs a task after the current one, never nested in it.
+    void execute(Runnable task) {
+        executor.run(task);
+    }
+
+    Route route(RouteTarget target, Route.Listener listener) {
+        return router.route(caller, target, this::execute, listener);
+    }
+
+    long nowMs() {
+        return router.scheduler().nowMs();
+    }
+
+    /// Returns whether this session has batches for the partition at the local replica. Forwarded
+    /// batches wait for them.
+    boolean isLocal(TopicIdPartition partition) {
+        return routes.isLocal(partition);
+    }
+
+    void onForwardEnded(TopicIdPartition partition) {
+        routes.onForwardEnded(partition);
+    }
+
+    /// Sends a batch to the attempt's node, which is this node if it has become the leader.
+    ///
+    /// @return whether it was sent. If not, the attempt has failed, or the partition is resumed
+    ///   when the stream may take more
+    boolean trySend(PartitionForwarder partition, Route.Attempt attempt, ForwardedRequest request) {
+        var batch = request.batch;
+        var replica = attempt.isLocal() ? replicas.find(batch.partition).orElse(null) : null;
+        var upstream = attempt.isLocal() ? null : upstream(attempt.nodeId());
+        long requestId = ++lastRequestId;
         try {
-            return upstream.trySend(request);
+            if (replica != null) {
+                append(replica, requestId, request, attempt.leaderEpoch());
+            } else if (upstream == null) {
+                attempt.onDisconnected();
+                return false;
+            } else if (!upstream.trySend(toMessage(requestId, request, attempt.leaderEpoch()))) {
+                held.add(partition);
+                return false;
+            }
         } catch (RuntimeException e) {
-            LOG.warn("Failed to forward a produce batch to node {}", upstream.nodeId(), e);
-            return true;
+            // A send that fails midway may have reached the leader, so it counts as sent. The end
+            // of the stream or the batch's deadline then resolves it.
+            LOG.warn("Failed to forward a produce batch to node {}", attempt.nodeId(), e);
         }
+        inFlight.put(requestId, new InFlight(partition, attempt, request));
+        return true;
+    }
+
+    private void append(Partition replica, long requestId, ForwardedRequest request, int epoch) {
+        replica.produce(
+                request.batch.params(request.bytes.duplicate(), OptionalInt.of(epoch)),
+                outcome -> {
+                    if (outcome instanceof ProduceOutcome.Accepted(var receipt)) {
+                        onStored(requestId, receipt);
+                    } else {
+                        onRejected(requestId, request.batch.errors().of(outcome));
+                    }
+                });
+    }
+
+    private static UpstreamProduceStream.Request toMessage(
+            long requestId, ForwardedRequest request, int epoch) {
+        var options = request.batch.options;
+        return new UpstreamProduceStream.Request(
+                requestId,
+                request.batch.partition,
+                request.bytes.duplicate(),
+                options.acks(),
+                epoch,
+                options.keepsOffsets());
     }
 
     private @Nullable UpstreamProduceStream upstream(int nodeId) {
@@ -275,33 +318,12 @@ final class ProduceForwarder implements UpstreamProduceStream.Listener {
             return existing;
         }
         try {
-            var opened = locator.open(nodeId, caller, this);
+            var opened = connector.open(nodeId, caller, this);
             opened.ifPresent(upstream -> upstreams.put(nodeId, upstream));
             return opened.orElse(null);
         } catch (RuntimeException e) {
             LOG.warn("Failed to open a produce forwarding stream to node {}", nodeId, e);
             return null;
-        }
-    }
-
-    /// Reports the outcome of a local append to the state machine.
-    private final class LocalProduceListener implements ProduceListener {
-
-        private final long requestId;
-        private final PartitionErrors errors;
-
-        LocalProduceListener(long requestId, PartitionErrors errors) {
-            this.requestId = requestId;
-            this.errors = errors;
-        }
-
-        @Override
-        public void onOutcome(ProduceOutcome outcome) {
-            if (outcome instanceof ProduceOutcome.Accepted(var receipt)) {
-                onStored(requestId, receipt);
-            } else {
-                onRejected(requestId, errors.of(outcome));
-            }
         }
     }
 }

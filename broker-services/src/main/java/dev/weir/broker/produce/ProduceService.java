@@ -2,6 +2,8 @@
 package dev.weir.broker.produce;
 
 import dev.weir.broker.limits.RequestResources;
+import dev.weir.broker.produce.wire.UpstreamProduceStream;
+import dev.weir.broker.routing.LeaderRouter;
 import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.ResolvedTopic;
@@ -12,19 +14,23 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// each producer connection or call. Thread-safe.
 public final class ProduceService {
 
-    private final RequestPartitionResolver router;
-    private final ForwardingEnvironment locator;
+    private final RequestPartitionResolver resolver;
+    private final LeaderRouter router;
+    private final UpstreamProduceStream.Connector connector;
     private final RequestResources resources;
     private final AtomicInteger keylessCounter = new AtomicInteger();
 
-    /// @param router finds partitions on this node
-    /// @param locator finds and connects to leaders on other nodes
+    /// @param resolver finds partitions on this node
+    /// @param router finds the leaders of forwarded batches
+    /// @param connector opens streams to leaders on other nodes
     public ProduceService(
-            RequestPartitionResolver router,
-            ForwardingEnvironment locator,
+            RequestPartitionResolver resolver,
+            LeaderRouter router,
+            UpstreamProduceStream.Connector connector,
             RequestResources resources) {
+        this.resolver = resolver;
         this.router = router;
-        this.locator = locator;
+        this.connector = connector;
         this.resources = resources;
     }
 
@@ -35,14 +41,14 @@ public final class ProduceService {
         var forwarder =
                 caller.isForwarded()
                         ? null
-                        : new ProduceForwarder(locator, router.partitions(), caller);
-        return new ProduceSession(router, resources.meters(caller), caller, forwarder);
+                        : new ProduceForwarder(router, connector, resolver.partitions(), caller);
+        return new ProduceSession(resolver, resources.meters(caller), caller, forwarder);
     }
 
     /// Opens a session for a client that routes to the leaders itself. A batch for a partition that
     /// this node does not lead is rejected with an error that names the leader.
     public ProduceSession openLeaderOnlySession(RequestContext caller) {
-        return new ProduceSession(router, resources.meters(caller), caller, null);
+        return new ProduceSession(resolver, resources.meters(caller), caller, null);
     }
 
     /// Chooses the partition for all keyless records of one request. It rotates between requests
@@ -52,7 +58,7 @@ public final class ProduceService {
         int first = Math.floorMod(keylessCounter.getAndIncrement(), count);
         for (int step = 0; step < count; step++) {
             int partition = (first + step) % count;
-            if (router.isLeader(topic.partition(partition))) {
+            if (resolver.isLeader(topic.partition(partition))) {
                 return partition;
             }
         }

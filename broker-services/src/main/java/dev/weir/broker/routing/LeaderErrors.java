@@ -30,20 +30,11 @@ public final class LeaderErrors {
                     ErrorReason.UNKNOWN_TOPIC_ID,
                     ErrorReason.UNKNOWN_TOPIC_OR_PARTITION);
 
-    private static final Set<ErrorReason> SEQUENCE_GAP_ERRORS =
-            EnumSet.of(ErrorReason.OUT_OF_ORDER_SEQUENCE, ErrorReason.UNKNOWN_PRODUCER_ID);
-
     private LeaderErrors() {}
 
     /// Returns whether a retry may succeed on another node, or later on the same node.
     public static boolean isLeadershipError(ErrorReason reason) {
         return LEADERSHIP_ERRORS.contains(reason);
-    }
-
-    /// Returns whether a batch was rejected because its sequence number does not follow the
-    /// producer's previous batch.
-    public static boolean isSequenceGap(ErrorReason reason) {
-        return SEQUENCE_GAP_ERRORS.contains(reason);
     }
 
     /// Returns the leader epoch in a leadership error, or -1 if there is none.

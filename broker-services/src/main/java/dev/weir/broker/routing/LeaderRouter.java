@@ -22,7 +22,7 @@ import java.util.function.Function;
 /// |---|---|
 /// | Freely retriable | [#call] with [Retry#ALWAYS] |
 /// | Retriable only if certainly not applied | [#call] with [Retry#IF_NOT_APPLIED] |
-/// | Stream | [#route] |
+/// | Stream, or ordered requests such as produced batches | [#route] |
 ///
 /// [LeaderRetryPolicy] makes the decisions. A request that another node sent is executed on this
 /// node once, and never forwarded or retried.
@@ -95,7 +95,8 @@ public final class LeaderRouter {
         return new Route(this, caller, target, executor, listener);
     }
 
-    Scheduler scheduler() {
+    /// Returns the clock against which this router's deadlines are measured, and its timers.
+    public Scheduler scheduler() {
         return scheduler;
     }
 

@@ -31,6 +31,12 @@ public final class Route {
 
         /// Called at most once, when the route has given up and closed itself.
         void onFailed(ApiError error);
+
+        /// Returns whether the route keeps waiting for a leader after its timeout and the caller's
+        /// deadline. For a stream of requests that each have a deadline of their own.
+        default boolean keepsWaiting() {
+            return false;
+        }
     }
 
     private final LeaderRouter router;
@@ -90,7 +96,7 @@ public final class Route {
     /// Schedules a poll unless it cannot change anything. Called on the router's timer thread.
     void requestPoll() {
         var attempt = current;
-        if (attempt == null || !attempt.leader.equals(router.leader(target.partition()))) {
+        if (attempt == null || attempt.isOutdated()) {
             executor.execute(this::poll);
         }
     }
@@ -106,6 +112,10 @@ public final class Route {
             case Step.Wait _ when nowMs < caller.deadlineMs() -> pollIn(router.waiting);
             case Step.GiveUp(boolean isDeleted) when isDeleted ->
                     fail(TopicErrors.deleted(target.errors().topic()));
+            case Step.Wait _, Step.GiveUp _ when listener.keepsWaiting() -> {
+                policy.restart(nowMs);
+                pollIn(router.waiting);
+            }
             case Step.Wait _, Step.GiveUp _ ->
                     fail(lastError == null ? target.errors().noLeader() : lastError);
         }
@@ -171,6 +181,19 @@ public final class Route {
             return current == this;
         }
 
+        /// Returns whether the latest metadata no longer shows this node and epoch as the leader.
+        public boolean isOutdated() {
+            return !leader.equals(router.leader(target.partition()));
+        }
+
+        /// Lets a newer leader replace this attempt even if it is local. For writes, which hang
+        /// when the local replica's disk does.
+        public void watch() {
+            if (isCurrent()) {
+                pollIn(router.remote);
+            }
+        }
+
         /// Reports that the node is serving the stream.
         public void onServed() {
             if (isCurrent()) {
@@ -193,7 +216,8 @@ public final class Route {
             retry();
         }
 
-        /// Reports that the node cannot be reached, or that the connection to it has ended.
+        /// Reports that the node cannot be reached, that the connection to it has ended, or that
+        /// the listener has stopped using it.
         public void onDisconnected() {
             if (isCurrent() && isLocalOnly) {
                 fail(target.errors().noLeader());

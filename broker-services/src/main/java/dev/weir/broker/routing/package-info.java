@@ -4,8 +4,8 @@
 /// leader changes.
 ///
 /// [RequestPartitionResolver] resolves a request's topic and partition. [RetryingLeaderCall] sends
-/// a single read-only request to the leader. [UpstreamProduceStream] forwards produce streams.
-/// Calls between nodes always use gRPC, regardless of the client's protocol.
+/// a single read-only request to the leader. Calls between nodes always use gRPC, regardless of the
+/// client's protocol.
 @NullMarked
 package dev.weir.broker.routing;
 

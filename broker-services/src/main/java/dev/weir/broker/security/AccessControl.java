@@ -48,6 +48,22 @@ public final class AccessControl {
         require(caller, operation, new Resource.Topic(topic));
     }
 
+    /// Checks that the caller may write to the cluster or to at least one topic (KIP-679).
+    ///
+    /// @throws ApiException `ACL_DENIED` if not
+    public void requireAnyWrite(RequestContext caller, ClusterImage image) {
+        if (allows(caller, Operation.WRITE, CLUSTER)) {
+            return;
+        }
+        var topics =
+                image.topics().all().stream()
+                        .map(TopicImage::name)
+                        .filter(name -> !TopicNameValidator.isInternal(name));
+        if (!authorizer.allowsAnyTopic(caller, Operation.WRITE, topics)) {
+            throw denied(caller, "WRITE the cluster or any topic");
+        }
+    }
+
     /// Checks that the caller may perform `operation` on the named group, which need not exist.
     ///
     /// @throws ApiException `ACL_DENIED` if not

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security;
 
+import java.util.stream.Stream;
+
 /// Decides whether a user may perform an operation on a resource. Every service call consults it at
 /// least once, before accessing anything that the response could disclose.
 ///
@@ -14,6 +16,16 @@ public interface Authorizer {
     /// Returns whether the caller may perform `action`. The caller's principal, host and protocol
     /// are the same on every node that a request passes through. Not called for a [Principal.Node].
     boolean allows(RequestContext caller, Action action);
+
+    /// Returns whether the caller may perform `operation` on at least one topic. An authorizer with
+    /// rules for name patterns overrides this, so that topics that do not exist yet count too.
+    ///
+    /// @param existing the names of the topics that clients may use
+    default boolean allowsAnyTopic(
+            RequestContext caller, Operation operation, Stream<String> existing) {
+        return existing.anyMatch(
+                name -> allows(caller, new Action(operation, new Resource.Topic(name))));
+    }
 
     /// An operation on a resource.
     record Action(Operation operation, Resource resource) {}

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc.produce;
 
-import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.StreamErrors;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.OpenStreamRegistry;
@@ -43,9 +41,5 @@ public record GrpcProduceDependencies(
 
     RequestMeters meters(RequestContext caller) {
         return resources.meters(caller);
-    }
-
-    ApiError stoppingError() {
-        return StreamErrors.stopping();
     }
 }

@@ -11,16 +11,12 @@ import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.Receipt;
 import dev.weir.api.v1.RecordPosition;
 import dev.weir.broker.error.ApiError;
-import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.ControllerErrors;
-import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.error.Failures;
 import dev.weir.broker.grpc.CallerInterceptor;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.limits.OverloadErrors;
-import dev.weir.broker.metadata.ProducerIdAllocator;
 import dev.weir.broker.net.ApiErrorMapper;
-import dev.weir.broker.security.AccessControl;
-import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.produce.ProducerIdService;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.mailbox.StreamTimer;
 
@@ -35,15 +31,13 @@ import java.util.concurrent.RejectedExecutionException;
 public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceImplBase {
 
     private final GrpcProduceDependencies context;
-    private final AccessControl access;
-    private final ProducerIdAllocator producerIds;
 
-    public ProduceGrpcHandler(
-            GrpcProduceDependencies context,
-            AccessControl access,
-            ProducerIdAllocator producerIds) {
+    private final ProducerIdService producerIds;
+
+    public ProduceGrpcHandler(GrpcProduceDependencies context, ProducerIdService producerIds) {
+
         this.context = context;
-        this.access = access;
+
         this.producerIds = producerIds;
     }
 
@@ -64,12 +58,7 @@ public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceI
         context.meters(caller).produceReceived(request.getSerializedSize());
         var produce = toProduceRequest(request);
         long memoryBytes = ProduceRequestDispatcher.memoryBytes(produce);
-        Runnable admitted =
-                () ->
-                        append(
-                                produce,
-                                caller,
-                                new AppendCallback(responseObserver, caller, memoryBytes));
+        Runnable admitted = () -> append(produce, caller, responseObserver, memoryBytes);
         switch (context.budget(caller).acquire(memoryBytes, admitted)) {
             case ADMITTED -> admitted.run();
             case QUEUED -> context.meters(caller).budgetWait();
@@ -81,13 +70,30 @@ public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceI
         }
     }
 
-    private void append(ProduceRequest produce, RequestContext caller, AppendCallback callback) {
+    private void append(
+            ProduceRequest produce,
+            RequestContext caller,
+            StreamObserver<AppendResponse> responseObserver,
+            long memoryBytes) {
         var session = context.newSession(caller);
-        callback.setOnResponded(session::close);
+        var call =
+                new ProduceCall(context.budget(caller), memoryBytes, context.meters(caller)) {
+                    @Override
+                    protected void respond(List<Receipt> receipts, List<RecordPosition> positions) {
+                        var response = AppendResponse.newBuilder().addAllReceipts(receipts);
+                        complete(responseObserver, response.addAllPositions(positions).build());
+                        session.close();
+                    }
+
+                    @Override
+                    protected void respond(ApiError error) {
+                        responseObserver.onError(ApiErrorMapper.toException(error));
+                        session.close();
+                    }
+                };
         long nowMs = StreamTimer.nowMs();
         long deadlineMs = nowMs + caller.timeoutMs(nowMs, ApiLimits.ACK_TIMEOUT_MS);
-        Runnable dispatch =
-                () -> context.dispatcher().produce(produce, session, deadlineMs, callback);
+        Runnable dispatch = () -> context.dispatcher().produce(produce, session, deadlineMs, call);
         if (!ProduceRequestDispatcher.needsWorker(produce)) {
             dispatch.run();
             return;
@@ -95,8 +101,7 @@ public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceI
         try {
             context.workers().execute(dispatch);
         } catch (RejectedExecutionException full) {
-            callback.onBytesReleased();
-            callback.onRejected(OverloadErrors.ofWorkers());
+            call.reject(OverloadErrors.ofWorkers());
         }
     }
 
@@ -104,66 +109,39 @@ public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceI
     public void initProducer(
             InitProducerRequest request, StreamObserver<InitProducerResponse> responseObserver) {
         var caller = CallerInterceptor.caller();
-        try {
-            access.requireCluster(caller, Operation.WRITE);
-            ((ServerCallStreamObserver<InitProducerResponse>) responseObserver)
-                    .setOnCancelHandler(() -> {});
-            if (request.hasProducerId()) {
-                checkIdentity(request);
-                producerIds.nextEpoch(
-                        request.getProducerId(),
-                        request.getProducerEpoch(),
-                        result -> respond(responseObserver, caller, result));
-            } else {
-                producerIds.allocate(result -> respond(responseObserver, caller, result));
-            }
-        } catch (ApiException e) {
-            reject(responseObserver, caller, e.error());
-        }
-    }
-
-    private static void checkIdentity(InitProducerRequest request) {
-        int epoch = request.getProducerEpoch();
-        boolean isValid =
-                request.hasProducerEpoch()
-                        && epoch >= 0
-                        && epoch <= Short.MAX_VALUE
-                        && request.getProducerId() >= 0;
-        if (!isValid) {
-            throw new ApiException(
+        ((ServerCallStreamObserver<?>) responseObserver).setOnCancelHandler(() -> {});
+        if (request.hasProducerId() && !hasValidIdentity(request)) {
+            var error =
                     ApiError.badField(
                             "producer_epoch",
                             "must be the producer's last epoch (0 to 32767), and producer_id must"
-                                    + " be 0 or more"));
+                                    + " be 0 or more");
+            reject(responseObserver, caller, error);
+            return;
         }
+        var allocated =
+                request.hasProducerId()
+                        ? producerIds.nextEpoch(
+                                caller, request.getProducerId(), request.getProducerEpoch())
+                        : producerIds.allocate(caller);
+        var _ =
+                allocated.whenComplete(
+                        (id, failure) -> {
+                            if (failure == null) {
+                                complete(responseObserver, response(id.producerId(), id.epoch()));
+                            } else {
+                                var error = Failures.toError("InitProducer", failure);
+                                reject(responseObserver, caller, error);
+                            }
+                        });
     }
 
-    private void respond(
-            StreamObserver<InitProducerResponse> responseObserver,
-            RequestContext caller,
-            ProducerIdAllocator.Result result) {
-        switch (result) {
-            case ProducerIdAllocator.Result.Allocated(var id, var epoch) ->
-                    respond(responseObserver, response(id, epoch));
-            case ProducerIdAllocator.Result.Fenced(var last) ->
-                    reject(
-                            responseObserver,
-                            caller,
-                            ApiError.of(
-                                            ErrorReason.PRODUCER_FENCED,
-                                            "the producer is fenced: another instance has epoch "
-                                                    + last)
-                                    .with("epoch", last));
-            case ProducerIdAllocator.Result.Failed(var outcome) ->
-                    reject(responseObserver, caller, ControllerErrors.ofIdempotent(outcome));
-            case ProducerIdAllocator.Result.Busy() ->
-                    reject(
-                            responseObserver,
-                            caller,
-                            ApiError.of(
-                                    ErrorReason.NODE_OVERLOADED,
-                                    "too many requests are waiting for producer ids; retry"));
-        }
+    private static boolean hasValidIdentity(InitProducerRequest request) {
+        int epoch = request.getProducerEpoch();
+        return request.hasProducerEpoch()
+                && epoch >= 0
+                && epoch <= Short.MAX_VALUE
+                && request.getProducerId() >= 0;
     }
 
     private static InitProducerResponse response(long id, int epoch) {
@@ -190,7 +168,7 @@ public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceI
         return produce.build();
     }
 
-    private static <T> void respond(StreamObserver<T> responseObserver, T response) {
+    private static <T> void complete(StreamObserver<T> responseObserver, T response) {
         responseObserver.onNext(response);
         responseObserver.onCompleted();
     }
@@ -198,48 +176,5 @@ public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceI
     private void reject(StreamObserver<?> responseObserver, RequestContext caller, ApiError error) {
         context.meters(caller).rejected("produce", error.reason().name());
         responseObserver.onError(ApiErrorMapper.toException(error));
-    }
-
-    private final class AppendCallback implements ProduceResponseCallback {
-
-        private final StreamObserver<AppendResponse> responseObserver;
-        private final RequestContext caller;
-        private final long memoryBytes;
-        private volatile Runnable onResponded = () -> {};
-
-        AppendCallback(
-                StreamObserver<AppendResponse> responseObserver,
-                RequestContext caller,
-                long memoryBytes) {
-            this.caller = caller;
-            this.responseObserver = responseObserver;
-            this.memoryBytes = memoryBytes;
-        }
-
-        void setOnResponded(Runnable action) {
-            onResponded = action;
-        }
-
-        @Override
-        public void onBytesReleased() {
-            context.budget(caller).release(memoryBytes);
-        }
-
-        @Override
-        public void onAccepted(List<Receipt> receipts, List<RecordPosition> positions) {
-            respond(
-                    responseObserver,
-                    AppendResponse.newBuilder()
-                            .addAllReceipts(receipts)
-                            .addAllPositions(positions)
-                            .build());
-            onResponded.run();
-        }
-
-        @Override
-        public void onRejected(ApiError error) {
-            responseObserver.onError(ApiErrorMapper.toException(error));
-            onResponded.run();
-        }
     }
 }

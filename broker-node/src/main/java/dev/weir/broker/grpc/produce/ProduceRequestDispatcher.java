@@ -4,24 +4,21 @@ package dev.weir.broker.grpc.produce;
 import dev.weir.api.v1.ProduceRequest;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.InternalErrors;
+import dev.weir.broker.error.Failures;
 import dev.weir.broker.grpc.produce.ProtoRecordBatchEncoder.Partitioner;
 import dev.weir.broker.limits.ParsedRequestLimits;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.net.WritableBytes;
-import dev.weir.broker.produce.ProduceBatchListener;
 import dev.weir.broker.produce.ProduceService;
 import dev.weir.broker.produce.ProduceSession;
 import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.record.RecordBatchFormat;
 import dev.weir.replica.core.Acks;
-import dev.weir.replica.core.ProduceReceipt;
 
-import java.util.List;
 import java.util.OptionalInt;
 
 /// Converts gRPC produce requests to record batches, appends them through a [ProduceSession], and
-/// reports the results to a callback. Serves both streams and unary calls.
+/// reports the results to a [ProduceCall]. Serves both streams and unary calls.
 ///
 /// Thread-safe. Requests for which [#needsWorker] is true must be dispatched on a worker thread.
 public final class ProduceRequestDispatcher {
@@ -70,77 +67,54 @@ public final class ProduceRequestDispatcher {
     /// @param deadlineMs monotonic time; if no acknowledgement arrives by then, the outcome is
     ///   reported as unknown
     public void produce(
-            ProduceRequest request,
-            ProduceSession session,
-            long deadlineMs,
-            ProduceResponseCallback callback) {
-        var metered = new MeteredProduceCallback(callback, session.meters());
+            ProduceRequest request, ProduceSession session, long deadlineMs, ProduceCall call) {
+        Runnable append;
         try {
             var topic = session.topic(TopicRefs.key(request.getTopic()));
-            metered.onTopicResolved(topic);
+            call.onTopicResolved(topic);
             var options =
                     new ProduceSession.Options(
                             acks(request), epoch(request), deadlineMs, request.getKeepOffsets());
-            switch (request.getPayloadCase()) {
-                case RECORD_BATCH -> appendBatch(request, topic, session, options, metered);
-                case RECORDS -> appendRecords(request, topic, session, options, metered);
-                case PAYLOAD_NOT_SET ->
-                        throw new ApiException(
-                                ApiError.badField("payload", "must be records or record_batch"));
-            }
-        } catch (ApiException e) {
-            metered.onRejected(e.error());
+            append =
+                    switch (request.getPayloadCase()) {
+                        case RECORD_BATCH -> prepareBatch(request, topic, session, options, call);
+                        case RECORDS -> prepareRecords(request, topic, session, options, call);
+                        case PAYLOAD_NOT_SET ->
+                                throw new ApiException(
+                                        ApiError.badField(
+                                                "payload", "must be records or record_batch"));
+                    };
         } catch (RuntimeException | Error e) {
-            metered.onRejected(InternalErrors.logAndConvert("the produce request", e));
+            call.reject(Failures.toError("the produce request", e));
+            return;
         }
+        // From here on, the session reports the outcome.
+        append.run();
     }
 
-    private static void appendBatch(
+    private static Runnable prepareBatch(
             ProduceRequest request,
             ResolvedTopic topic,
             ProduceSession session,
             ProduceSession.Options options,
-            ProduceResponseCallback callback) {
+            ProduceCall call) {
         if (!request.hasPartition()) {
             throw new ApiException(
                     ApiError.badField(
                             "partition", "must be set when the payload is a record_batch"));
         }
-        var topicId = topic.topicId();
         int partition = request.getPartition();
         var batch = WritableBytes.of(request.getRecordBatch());
-        boolean isAtLeastOnce = !ReceiptMessages.isSequenced(batch);
-        session.append(
-                topic,
-                partition,
-                batch,
-                options,
-                new ProduceBatchListener() {
-                    @Override
-                    public void onBytesReleased() {
-                        callback.onBytesReleased();
-                    }
-
-                    @Override
-                    public void onStored(ProduceReceipt receipt) {
-                        var written =
-                                ReceiptMessages.of(topicId, partition, receipt, isAtLeastOnce);
-                        callback.onAccepted(List.of(written), List.of());
-                    }
-
-                    @Override
-                    public void onRejected(ApiError error) {
-                        callback.onRejected(error);
-                    }
-                });
+        call.expectReceipt(topic.topicId(), partition, !ReceiptMessages.isSequenced(batch));
+        return () -> session.append(topic, partition, batch, options, call);
     }
 
-    private void appendRecords(
+    private Runnable prepareRecords(
             ProduceRequest request,
             ResolvedTopic topic,
             ProduceSession session,
             ProduceSession.Options options,
-            ProduceResponseCallback callback) {
+            ProduceCall call) {
         if (request.getKeepOffsets()) {
             throw new ApiException(
                     ApiError.badField(
@@ -157,13 +131,18 @@ public final class ProduceRequestDispatcher {
         var batches = encoder.encode(topic, request.getRecords(), placement);
         // Check all partitions first, so that nothing is sent if one of them cannot be written.
         batches.forEach(batch -> session.requireLeader(topic, batch.partition(), options));
-        var collector =
-                new ReceiptCollector(topic.topicId(), request.getRecords(), batches, callback);
-        for (int index = 0; index < batches.size(); index++) {
-            var batch = batches.get(index);
-            session.append(
-                    topic, batch.partition(), batch.batch(), options, collector.listener(index));
-        }
+        var collector = new ReceiptCollector(topic.topicId(), request.getRecords(), batches, call);
+        return () -> {
+            for (int index = 0; index < batches.size(); index++) {
+                var batch = batches.get(index);
+                session.append(
+                        topic,
+                        batch.partition(),
+                        batch.batch(),
+                        options,
+                        collector.listener(index));
+            }
+        };
     }
 
     private static Acks acks(ProduceRequest request) {

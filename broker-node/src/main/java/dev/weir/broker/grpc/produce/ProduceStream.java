@@ -162,28 +162,23 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
     }
 
     private void process(ProduceRequest request, int size, long memoryBytes) {
+        var pending = new PendingRequest(request, size, memoryBytes);
         if (!ProduceRequestDispatcher.needsWorker(request) && encoding.isIdle()) {
-            dispatch(request, size, memoryBytes);
+            dispatch(request, pending);
             return;
         }
         // Later batches queue behind earlier encoding work, to keep their sequence numbers in
         // order.
         try {
-            encoding.run(() -> dispatch(request, size, memoryBytes));
+            encoding.run(() -> dispatch(request, pending));
         } catch (RejectedExecutionException full) {
-            context.budget(caller).release(memoryBytes);
-            reject(request, size, OverloadErrors.ofWorkers());
+            pending.reject(OverloadErrors.ofWorkers());
         }
     }
 
-    private void dispatch(ProduceRequest request, int size, long memoryBytes) {
+    private void dispatch(ProduceRequest request, PendingRequest pending) {
         long deadlineMs = StreamTimer.nowMs() + ackTimeoutMs;
-        context.dispatcher()
-                .produce(
-                        request,
-                        session,
-                        deadlineMs,
-                        new RequestCallback(request, size, memoryBytes));
+        context.dispatcher().produce(request, session, deadlineMs, pending);
     }
 
     /// Sends an unsolicited partition count update, which counts as a pending response.
@@ -199,37 +194,32 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
 
     /// Receives the outcome of one request. Keeps only the fields that the response needs, because
     /// the request's bytes are released much earlier.
-    private final class RequestCallback implements ProduceResponseCallback {
+    private final class PendingRequest extends ProduceCall {
 
         private final long requestId;
         private final boolean isAcksNone;
         private final int size;
-        private final long memoryBytes;
+
         private final int topicPartitions;
 
-        RequestCallback(ProduceRequest request, int size, long memoryBytes) {
+        PendingRequest(ProduceRequest request, int size, long memoryBytes) {
+            super(context.budget(caller), memoryBytes, context.meters(caller));
             this.topicPartitions =
                     request.hasTopicPartitions() ? request.getTopicPartitions() : UNSET;
             this.requestId = request.getRequestId();
             this.isAcksNone = request.getAcks() == Acks.ACKS_NONE;
             this.size = size;
-            this.memoryBytes = memoryBytes;
         }
 
         @Override
-        public void onTopicResolved(ResolvedTopic topic) {
+        protected void onTopicResolved(ResolvedTopic topic) {
             if (topicPartitions != UNSET) {
                 partitionCounts.track(topic.name(), topicPartitions);
             }
         }
 
         @Override
-        public void onBytesReleased() {
-            context.budget(caller).release(memoryBytes);
-        }
-
-        @Override
-        public void onAccepted(List<Receipt> receipts, List<RecordPosition> positions) {
+        protected void respond(List<Receipt> receipts, List<RecordPosition> positions) {
             if (isAcksNone) {
                 acceptWithoutResponse(size);
             } else {
@@ -239,7 +229,7 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
         }
 
         @Override
-        public void onRejected(ApiError error) {
+        protected void respond(ApiError error) {
             var response = ProduceResponse.newBuilder().setRequestId(requestId);
             send(response.setError(status(error)), size);
         }
@@ -329,7 +319,7 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
         }
         close();
         if (stopped) {
-            outbox.fail(ApiErrorMapper.toException(context.stoppingError()));
+            outbox.fail(ApiErrorMapper.toException(StreamErrors.stopping()));
         } else {
             outbox.complete();
         }

@@ -35,21 +35,18 @@ final class ReceiptCollector {
     private final int recordCount;
     private final boolean isAtLeastOnce;
     private final List<EncodedBatch> batches;
-    private final ProduceResponseCallback callback;
+    private final ProduceCall call;
     private final @Nullable Outcome[] outcomes;
     private int remaining;
 
     /// Creates a collector. It does not retain `records`.
     ReceiptCollector(
-            UUID topicId,
-            RecordSet records,
-            List<EncodedBatch> batches,
-            ProduceResponseCallback callback) {
+            UUID topicId, RecordSet records, List<EncodedBatch> batches, ProduceCall call) {
         this.topicId = topicId;
         this.recordCount = records.getRecordsCount();
         this.isAtLeastOnce = !records.hasSequence();
         this.batches = batches;
-        this.callback = callback;
+        this.call = call;
         this.outcomes = new Outcome[batches.size()];
         this.remaining = batches.size();
     }
@@ -101,12 +98,13 @@ final class ReceiptCollector {
                         rejection = rejection == null ? error : rejection;
             }
         }
+        call.onBytesReleased();
         if (rejection == null) {
-            callback.onAccepted(receipts, Arrays.asList(positions));
+            call.respond(receipts, Arrays.asList(positions));
         } else if (stored.isEmpty()) {
-            callback.onRejected(rejection);
+            call.onRejected(rejection);
         } else {
-            callback.onRejected(rejection.with("stored_partitions", stored));
+            call.onRejected(rejection.with("stored_partitions", stored));
         }
     }
 

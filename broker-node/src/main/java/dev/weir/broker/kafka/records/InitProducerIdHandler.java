@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.records;
 
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.error.Failures;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
-import dev.weir.broker.metadata.ProducerIdAllocator;
-import dev.weir.broker.metadata.ProducerIdAllocator.Result;
+import dev.weir.broker.produce.ProducerIdService;
 
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
@@ -14,9 +15,9 @@ import org.apache.kafka.common.protocol.Errors;
 /// are rejected.
 public final class InitProducerIdHandler implements KafkaApiHandler<InitProducerIdRequestData> {
 
-    private final ProducerIdAllocator ids;
+    private final ProducerIdService ids;
 
-    public InitProducerIdHandler(ProducerIdAllocator ids) {
+    public InitProducerIdHandler(ProducerIdService ids) {
         this.ids = ids;
     }
 
@@ -35,22 +36,22 @@ public final class InitProducerIdHandler implements KafkaApiHandler<InitProducer
         }
         // As in Kafka, the id and epoch in the request only matter with a transactional id. Some
         // clients send 0 for both, which may be the identity of another producer.
-        ids.allocate(result -> call.respond(response(result)));
+        var _ =
+                ids.allocate(call.caller())
+                        .thenApply(
+                                id ->
+                                        new InitProducerIdResponseData()
+                                                .setProducerId(id.producerId())
+                                                .setProducerEpoch((short) id.epoch()))
+                        .exceptionally(failure -> errorResponse(toError(failure)))
+                        .thenAccept(call::respond);
     }
 
-    private static InitProducerIdResponseData response(Result result) {
-        return switch (result) {
-            case Result.Allocated(long producerId, int epoch) ->
-                    new InitProducerIdResponseData()
-                            .setProducerId(producerId)
-                            .setProducerEpoch((short) epoch);
-            case Result.Fenced _ ->
-                    throw new IllegalStateException(
-                            "a newly allocated producer id cannot be fenced");
-            // Clients retry after this error.
-            case Result.Failed _, Result.Busy _ ->
-                    errorResponse(Errors.COORDINATOR_LOAD_IN_PROGRESS);
-        };
+    /// Clients retry after `COORDINATOR_LOAD_IN_PROGRESS`.
+    private static Errors toError(Throwable failure) {
+        return Failures.toError("InitProducerId", failure).reason() == ErrorReason.ACL_DENIED
+                ? Errors.CLUSTER_AUTHORIZATION_FAILED
+                : Errors.COORDINATOR_LOAD_IN_PROGRESS;
     }
 
     private static InitProducerIdResponseData errorResponse(Errors error) {

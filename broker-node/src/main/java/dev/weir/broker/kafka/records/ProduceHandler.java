@@ -40,7 +40,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalInt;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /// Handles `Produce`: appends one record batch per partition, without re-encoding it, and responds
@@ -106,24 +105,25 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
             ProduceRequestData request,
             ProduceSession session,
             KafkaCall call) {
+        ResolvedTopic topic;
         try {
-            var topic = session.topic(batch.key);
-            topic.partition(batch.result.index()).partition();
-            var error = validate(batch, request, call.version());
-            if (error != Errors.NONE) {
-                batch.complete(error);
-                return;
-            }
-            long waitMs = Math.clamp(request.timeoutMs(), 1, ApiLimits.ACK_TIMEOUT_MS);
-            var options =
-                    new ProduceSession.Options(
-                            acks(request.acks()),
-                            OptionalInt.empty(),
-                            StreamTimer.nowMs() + waitMs);
-            batch.append(topic, session, options);
+            topic = session.topic(batch.key);
+            var _ = topic.partition(batch.result.index());
         } catch (ApiException e) {
+            batch.onBytesReleased();
             batch.onRejected(e.error());
+            return;
         }
+        var error = validate(batch, request, call.version());
+        if (error != Errors.NONE) {
+            batch.reject(error);
+            return;
+        }
+        long waitMs = Math.clamp(request.timeoutMs(), 1, ApiLimits.ACK_TIMEOUT_MS);
+        var options =
+                new ProduceSession.Options(
+                        acks(request.acks()), OptionalInt.empty(), StreamTimer.nowMs() + waitMs);
+        batch.append(topic, session, options);
     }
 
     private static Errors validate(
@@ -214,7 +214,6 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
         /// which is no longer counted while the batch waits for the followers.
         private volatile ByteBuffer bytes;
 
-        private final AtomicBoolean isReleased = new AtomicBoolean();
         private @Nullable ResolvedTopic topic;
 
         PartitionBatch(
@@ -244,7 +243,7 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
                 ResolvedTopic topicImage, ProduceSession session, ProduceSession.Options options) {
             topic = topicImage;
             if (!BatchFramingValidator.startsAtZero(bytes)) {
-                complete(Errors.INVALID_RECORD);
+                reject(Errors.INVALID_RECORD);
                 return;
             }
             session.append(topicImage, result.index(), bytes, options, this);
@@ -253,8 +252,7 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
         @Override
         public void onBytesReleased() {
             bytes = NO_BYTES;
-            if (isReleased.compareAndSet(false, true)
-                    && pending.unreleased.decrementAndGet() == 0) {
+            if (pending.unreleased.decrementAndGet() == 0) {
                 pending.call.releaseRequestMemory();
             }
         }
@@ -302,7 +300,13 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
                             .anyMatch(field -> field.subject().equals("record_batch.crc"));
         }
 
-        void complete(Errors error) {
+        /// Rejects a batch that was not submitted to the session.
+        void reject(Errors error) {
+            onBytesReleased();
+            complete(error);
+        }
+
+        private void complete(Errors error) {
             if (topic != null
                     && error != Errors.MESSAGE_TOO_LARGE
                     && error != Errors.CORRUPT_MESSAGE) {
@@ -319,7 +323,6 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
                 result.setBaseOffset(-1);
                 pending.isRejected = true;
             }
-            onBytesReleased();
             pending.countDown();
         }
 

@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.produce.core;
 
-import dev.weir.broker.routing.core.LeaderRetryPolicy;
-import dev.weir.broker.routing.core.Leadership;
-
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 
-/// Queues one producer's forwarded batches for one partition and releases them to the leader in
-/// arrival order.
+/// Queues one producer's forwarded batches for one partition, releases them to the leader in
+/// arrival order, and decides which of them may be sent again. Its caller finds the leader.
 ///
 /// These rules preserve the order:
 ///
@@ -22,82 +20,68 @@ import java.util.List;
 ///   could otherwise reject it and accept the next one.
 /// - Each attempt specifies the leader epoch, so all batches that a leader accepts in one sequence
 ///   belong to the same epoch.
-final class ForwardQueue<P, T> {
+///
+/// A batch that was rejected because the node is not the leader is sent again. A batch with an
+/// unknown outcome is sent again only if it is idempotent, so that the leader can deduplicate it.
+///
+/// Not thread-safe.
+///
+/// @param <B> the caller's batch type
+public final class ForwardQueue<B extends ForwardedBatch> {
 
-    final P partition;
-    private final List<ForwardedBatch<P, T>> batches = new ArrayList<>();
+    /// How long to wait for a response from a leader once the metadata shows a newer one.
+    static final long LEADER_TIMEOUT_MS = 300;
 
-    /// The leader that batches were last sent to.
-    private Leadership.@Nullable Leader target;
-
-    /// Finds the leader for the first batch. Later batches go to the same leader.
-    private final LeaderRetryPolicy retryPolicy;
-
-    /// Whether the caller is sending a batch and has not reported the result yet.
-    boolean isSending;
-
-    private int inFlight;
-
-    /// Whether a batch was requeued, so that nothing is sent until no batch is in flight.
-    private boolean isDraining;
-
-    /// Whether the target has accepted a batch, which shows that it has applied its leadership.
-    private boolean isLeaderConfirmed;
-
-    ForwardQueue(P partition, long nowMs) {
-        this.partition = partition;
-        this.retryPolicy = new LeaderRetryPolicy(nowMs);
+    /// The ways in which an attempt to store a batch can fail.
+    public enum Rejection {
+        /// Nothing was stored, because the node is not currently the leader.
+        NOT_LEADER,
+        /// Nothing was stored, because of a gap in the producer's sequence numbers.
+        GAP,
+        /// The batch may or may not have been stored.
+        UNKNOWN,
+        /// Nothing was stored, and the batch is not retried.
+        FINAL
     }
 
-    boolean isEmpty() {
+    private enum State {
+        /// Nothing is sent until no batch is in flight.
+        DRAINING,
+        /// The leader has not responded yet.
+        UNCONFIRMED,
+        /// The leader has accepted a batch, or rejected one with an error that only a leader
+        /// returns, which shows that it has applied its leadership.
+        CONFIRMED
+    }
+
+    private final List<B> batches = new ArrayList<>();
+    private State state = State.DRAINING;
+    private int inFlight;
+
+    public boolean isEmpty() {
         return batches.isEmpty();
     }
 
-    /// Returns whether batches are queued but none is in flight, so that only new metadata or a
-    /// timer can cause progress.
-    boolean isWaiting() {
-        return inFlight == 0 && !isSending && !batches.isEmpty();
+    public boolean hasInFlight() {
+        return inFlight > 0;
     }
 
-    void add(ForwardedBatch<P, T> batch) {
+    /// Queues a batch behind the earlier ones.
+    ///
+    /// @param isReturned whether the local replica rejected it; it is then queued behind other
+    ///   returned batches but ahead of all the rest
+    public void add(B batch, boolean isReturned) {
+        batch.isReturned = isReturned;
         var index = batches.size();
-        while (batch.options.isReturned()
-                && index > 0
-                && !batches.get(index - 1).options.isReturned()) {
+        while (isReturned && index > 0 && !batches.get(index - 1).isReturned) {
             index--;
         }
         batches.add(index, batch);
     }
 
-    /// Returns a copy of the uncompleted batches, in order.
-    List<ForwardedBatch<P, T>> batches() {
-        return List.copyOf(batches);
-    }
-
-    boolean isSentTo(int nodeId) {
-        return target != null && target.nodeId() == nodeId;
-    }
-
-    /// Returns whether batches were sent to a leader that has since been replaced.
-    boolean isTargetReplaced(Leadership leadership) {
-        return target != null
-                && leadership instanceof Leadership.Leader leader
-                && leader.epoch() > target.epoch();
-    }
-
-    /// Returns the leader that batches were last sent to or will be sent to next, or null if there
-    /// is none yet.
-    Leadership.@Nullable Leader target() {
-        return target;
-    }
-
-    /// Returns the batch to send to the [#target] now, or null if none can be sent.
-    ///
-    /// @param leadership the partition's leader in the latest metadata image
-    @Nullable ForwardedBatch<P, T> next(Leadership leadership, long nowMs) {
-        boolean canSend =
-                inFlight == 0 ? resolveLeader(leadership, nowMs) : canPipeline(leadership);
-        if (!canSend) {
+    /// Returns the batch to send now, or null if none may be sent.
+    public @Nullable B next() {
+        if (inFlight > 0 && state != State.CONFIRMED) {
             return null;
         }
         for (var batch : batches) {
@@ -108,78 +92,98 @@ final class ForwardQueue<P, T> {
         return null;
     }
 
-    /// Returns whether another batch may be sent behind those in flight.
-    private boolean canPipeline(Leadership leadership) {
-        return isLeaderConfirmed && !isDraining && leadership.equals(target);
-    }
-
-    /// Returns whether there is a leader to send the first batch to. Each batch has its own
-    /// deadline, so the retry policy is restarted and never gives up.
-    private boolean resolveLeader(Leadership leadership, long nowMs) {
-        isDraining = false;
-        retryPolicy.restart(nowMs);
-        if (!(retryPolicy.next(leadership, nowMs)
-                instanceof LeaderRetryPolicy.Step.Send(var leader))) {
-            return false;
+    /// Reports that the batch returned by [#next] was sent.
+    public void onSent(B batch, long nowMs) {
+        if (state == State.DRAINING) {
+            state = State.UNCONFIRMED;
         }
-        isLeaderConfirmed &= leader.equals(target);
-        target = leader;
-        return true;
-    }
-
-    void onSent(ForwardedBatch<P, T> batch, long nowMs) {
-        isSending = false;
         batch.isInFlight = true;
+        batch.isLeaderReplaced = false;
         batch.sentAtMs = nowMs;
         inFlight++;
     }
 
-    /// Removes a batch that has its final outcome.
-    void complete(ForwardedBatch<P, T> batch) {
-        clearInFlight(batch);
+    /// Reports that later batches go to another leader, epoch or connection.
+    ///
+    /// @param isReplaced whether the epoch is newer than that of the batches in flight. They then
+    ///   become overdue after [#LEADER_TIMEOUT_MS], because their leader may be hung
+    public void onNewTarget(boolean isReplaced) {
+        state = State.DRAINING;
+        if (isReplaced) {
+            batches.forEach(batch -> batch.isLeaderReplaced = true);
+        }
+    }
+
+    /// Removes a batch in flight that the leader has stored.
+    public void onStored(B batch) {
+        endAttempt(batch);
+        confirmLeader();
         batches.remove(batch);
     }
 
-    /// Records that the target acted as the leader: it accepted a batch, or rejected it with an
-    /// error that only a leader returns.
-    void confirmLeader() {
-        isLeaderConfirmed = true;
-        retryPolicy.onServed();
-    }
-
-    /// Marks a batch to be sent again.
+    /// Reports that the attempt in flight for a batch has failed.
     ///
-    /// @param epoch the latest leader epoch in the response, or -1 if there is none
-    void requeue(ForwardedBatch<P, T> batch, int epoch, long nowMs) {
-        clearInFlight(batch);
-        isDraining = true;
-        isLeaderConfirmed = false;
-        retryPolicy.onRejected(epoch, nowMs);
+    /// @return true if the batch will be sent again, false if it has failed and was removed
+    public boolean onRejected(B batch, Rejection rejection) {
+        endAttempt(batch);
+        batch.isRejectedForGap = rejection == Rejection.GAP;
+        batch.isMaybeStored |= rejection == Rejection.UNKNOWN;
+        boolean isRetried =
+                switch (rejection) {
+                    case NOT_LEADER -> true;
+                    case GAP -> hasEarlierBatchOfProducer(batch);
+                    case UNKNOWN -> batch.producerId >= 0;
+                    case FINAL -> false;
+                };
+        if (isRetried) {
+            state = State.DRAINING;
+            return true;
+        }
+        if (rejection != Rejection.UNKNOWN) {
+            confirmLeader();
+        }
+        batches.remove(batch);
+        return false;
     }
 
-    /// Records that the leader is unreachable.
-    void onConnectionFailed(long nowMs) {
-        retryPolicy.onFailed(nowMs);
+    /// Removes and returns the batches that are not in flight and match `filter`, in order.
+    public List<B> removeWaiting(Predicate<B> filter) {
+        Predicate<B> isRemoved = batch -> !batch.isInFlight && filter.test(batch);
+        var removed = batches.stream().filter(isRemoved).toList();
+        batches.removeIf(isRemoved);
+        return removed;
+    }
+
+    /// Removes and returns all batches, in order.
+    public List<B> clear() {
+        var removed = List.copyOf(batches);
+        batches.clear();
+        inFlight = 0;
+        return removed;
+    }
+
+    private void endAttempt(B batch) {
+        batch.isInFlight = false;
+        inFlight--;
+    }
+
+    private void confirmLeader() {
+        if (state == State.UNCONFIRMED) {
+            state = State.CONFIRMED;
+        }
     }
 
     /// Returns whether an earlier batch of the same producer id is still queued. If so, a sequence
     /// gap before this batch is expected.
-    boolean hasEarlierBatchOfProducer(ForwardedBatch<P, T> batch) {
+    private boolean hasEarlierBatchOfProducer(B batch) {
         for (var other : batches) {
-            if (other == batch) {
+            if (other.equals(batch)) {
                 return false;
             }
-            if (other.options.producerId() == batch.options.producerId()) {
+            if (other.producerId == batch.producerId) {
                 return true;
             }
         }
         return false;
-    }
-
-    private void clearInFlight(ForwardedBatch<P, T> batch) {
-        if (batch.isInFlight) {
-            batch.isInFlight = false;
-            inFlight--;
-        }
     }
 }

@@ -1,59 +1,57 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.produce.core;
 
-/// The delivery state of one produce batch that is being forwarded to its partition's leader.
-///
-/// @param <P> the type that identifies a partition
-/// @param <T> the caller's request type, which is opaque here
-public final class ForwardedBatch<P, T> {
+import dev.weir.broker.routing.core.LeaderRetryPolicy;
 
-    private final P partition;
-    private final T request;
-    final Options options;
-    final long sinceMs;
+/// The delivery state of one produce batch that is being forwarded to its partition's leader. Only
+/// its [ForwardQueue] changes it. A subclass adds the data. Times are monotonic milliseconds.
+public class ForwardedBatch {
+
+    /// The producer id of an idempotent batch, which is stored once however often it is sent;
+    /// otherwise -1.
+    final long producerId;
+
+    private final long deadlineMs;
+    private final long sinceMs;
 
     boolean isInFlight;
-
-    /// The id of the latest attempt. Ids are unique, so a response to an earlier attempt matches
-    /// nothing.
-    long requestId;
-
-    /// The node that the latest attempt was sent to.
-    int nodeId;
-
     long sentAtMs;
+
+    /// Whether a newer leader has replaced the one that the latest attempt was sent to.
+    boolean isLeaderReplaced;
 
     /// Whether an attempt may have stored the batch.
     boolean isMaybeStored;
 
-    /// Whether the last rejection was for a gap in the producer's sequence numbers.
+    /// Whether the latest attempt was rejected for a gap in the producer's sequence numbers.
     boolean isRejectedForGap;
 
-    /// The properties that determine how a batch is queued and retried.
-    ///
-    /// @param producerId the producer id of an idempotent batch, which is stored once however often
-    ///   it is sent; otherwise -1
-    /// @param deadlineMs the monotonic time by which the producer must get a response
-    /// @param isReturned whether the local replica rejected it, so that it precedes the batches
-    ///   forwarded since
-    public record Options(long producerId, long deadlineMs, boolean isReturned) {}
+    /// Whether the local replica rejected it, so that it precedes the batches forwarded since.
+    boolean isReturned;
 
-    public ForwardedBatch(P partition, T request, Options options, long nowMs) {
-        this.partition = partition;
-        this.request = request;
-        this.options = options;
+    /// @param deadlineMs the time by which the producer must get a response
+    public ForwardedBatch(long producerId, long deadlineMs, long nowMs) {
+        this.producerId = producerId;
+        this.deadlineMs = deadlineMs;
         this.sinceMs = nowMs;
     }
 
-    public P partition() {
-        return partition;
+    /// Returns whether a failure must be reported as an unknown outcome. A leader that finds a gap
+    /// before the batch does not have it, whatever happened to earlier attempts.
+    public final boolean mayBeStored() {
+        return isMaybeStored && !isRejectedForGap;
     }
 
-    public T request() {
-        return request;
+    /// Returns whether the wait for the response to the attempt in flight is over.
+    public final boolean isOverdue(long nowMs) {
+        return nowMs >= deadlineMs
+                || (isLeaderReplaced && nowMs - sentAtMs > ForwardQueue.LEADER_TIMEOUT_MS);
     }
 
-    boolean isSequenced() {
-        return options.producerId >= 0;
+    /// Returns whether the wait for a leader is over. A batch that may be stored waits until its
+    /// deadline, because only a leader can tell its outcome.
+    public final boolean isExpired(long nowMs) {
+        return nowMs >= deadlineMs
+                || (!isMaybeStored && nowMs - sinceMs >= LeaderRetryPolicy.LEADER_WAIT_MS);
     }
 }

@@ -97,8 +97,7 @@ public final class LeaderRetryPolicy {
         this.sinceMs = nowMs;
     }
 
-    /// Restarts the wait for a new request after the previous one has completed. Keeps the known
-    /// leader epoch and the backoff.
+    /// Restarts the wait for a leader. Keeps the known leader epoch and the backoff.
     public void restart(long nowMs) {
         isInFlight = false;
         isServed = false;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.routing;
+package dev.weir.broker.produce.wire;
 
 import com.google.protobuf.UnsafeByteOperations;
 
@@ -7,22 +7,17 @@ import dev.weir.api.v1.ProduceRequest;
 import dev.weir.api.v1.ProduceResponse;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.broker.net.ApiErrorMapper;
-import dev.weir.broker.net.ContextHeader;
 import dev.weir.broker.net.TopicRefs;
-import dev.weir.broker.security.RequestContext;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.Durability;
 import dev.weir.replica.core.ProduceReceipt;
 
 import io.grpc.Channel;
-import io.grpc.Context;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 
 import org.jspecify.annotations.Nullable;
 
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// Forwards produced batches to a leader on another node over a gRPC produce stream.
@@ -43,20 +38,9 @@ final class GrpcUpstreamProduceStream
         this.listener = listener;
     }
 
-    static UpstreamProduceStream open(
-            int nodeId, Channel channel, RequestContext caller, Listener listener) {
+    static UpstreamProduceStream open(int nodeId, Channel channel, Listener listener) {
         var upstream = new GrpcUpstreamProduceStream(nodeId, listener);
-        var stub =
-                ProduceServiceGrpc.newStub(channel)
-                        .withInterceptors(ContextHeader.interceptor(caller));
-        var bounded =
-                caller.deadlineMs() == RequestContext.NO_DEADLINE
-                        ? stub
-                        : stub.withDeadlineAfter(
-                                caller.deadlineMs() - StreamTimer.nowMs(), TimeUnit.MILLISECONDS);
-        // Use the root context, so that cancellation of the current thread's call does not cancel
-        // this one.
-        Context.ROOT.run(() -> bounded.produce(upstream));
+        ProduceServiceGrpc.newStub(channel).produce(upstream);
         return upstream;
     }
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.routing;
+package dev.weir.broker.produce.wire;
 
 import dev.weir.broker.error.ApiError;
+import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.Acks;
@@ -48,16 +49,25 @@ public interface UpstreamProduceStream {
             int leaderEpoch,
             boolean keepsOffsets) {}
 
-    /// Opens a stream to `nodeId`.
-    ///
-    /// @param caller supplies the stream's principal and deadline
-    /// @return empty if the node's address is unknown
-    static Optional<UpstreamProduceStream> open(
-            ForwardingResources forwarding, int nodeId, RequestContext caller, Listener listener) {
-        return forwarding
-                .peers()
-                .channelTo(nodeId)
-                .map(channel -> GrpcUpstreamProduceStream.open(nodeId, channel, caller, listener));
+    /// Opens streams to other nodes. Thread-safe.
+    interface Connector {
+
+        /// Opens a stream to `nodeId`.
+        ///
+        /// @param caller the client on whose behalf it is opened; its deadline applies to the
+        ///   stream
+        /// @return empty if the node's address is unknown
+        Optional<UpstreamProduceStream> open(int nodeId, RequestContext caller, Listener listener);
+
+        /// Returns the connector of a running node.
+        static Connector of(PeerClient peers) {
+            return (nodeId, caller, listener) ->
+                    peers.channel(nodeId, caller)
+                            .map(
+                                    channel ->
+                                            GrpcUpstreamProduceStream.open(
+                                                    nodeId, channel, listener));
+        }
     }
 
     int nodeId();

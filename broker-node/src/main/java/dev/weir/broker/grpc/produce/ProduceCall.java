@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc.produce;
+
+import dev.weir.api.v1.Receipt;
+import dev.weir.api.v1.RecordPosition;
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.limits.MemoryBudget;
+import dev.weir.broker.metrics.RequestMeters;
+import dev.weir.broker.produce.ProduceBatchListener;
+import dev.weir.broker.security.ResolvedTopic;
+import dev.weir.replica.core.ProduceReceipt;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+
+/// One gRPC produce request that was admitted to the memory budget, on a stream or in an `Append`
+/// call. It releases the memory and counts rejections; a subclass sends the response.
+///
+/// For a request with an encoded batch it is the session's listener, and otherwise a
+/// [ReceiptCollector] reports to it in the same order. May be called on any thread and must not
+/// block.
+public abstract class ProduceCall implements ProduceBatchListener {
+
+    private final MemoryBudget budget;
+    private final long memoryBytes;
+    private final RequestMeters meters;
+
+    // Set before the batch is submitted, for its receipt.
+    private @Nullable UUID topicId;
+    private int partition;
+    private boolean isAtLeastOnce;
+
+    /// @param memoryBytes the amount that was acquired from `budget`
+    protected ProduceCall(MemoryBudget budget, long memoryBytes, RequestMeters meters) {
+        this.budget = budget;
+        this.memoryBytes = memoryBytes;
+        this.meters = meters;
+    }
+
+    /// Called first, and once, if the topic exists and the producer is authorized to write to it.
+    protected void onTopicResolved(ResolvedTopic topic) {}
+
+    /// Responds to a request that was accepted as a whole.
+    ///
+    /// @param receipts one per partition
+    /// @param positions the partition and offset of each structured record; empty for a batch
+    protected abstract void respond(List<Receipt> receipts, List<RecordPosition> positions);
+
+    /// Responds to a request that has failed. Nothing was stored unless the error says otherwise.
+    protected abstract void respond(ApiError error);
+
+    final void expectReceipt(UUID topicId, int partition, boolean isAtLeastOnce) {
+        this.topicId = topicId;
+        this.partition = partition;
+        this.isAtLeastOnce = isAtLeastOnce;
+    }
+
+    /// Rejects a request of which nothing was submitted to the session.
+    final void reject(ApiError error) {
+        onBytesReleased();
+        onRejected(error);
+    }
+
+    @Override
+    public final void onBytesReleased() {
+        budget.release(memoryBytes);
+    }
+
+    @Override
+    public final void onStored(ProduceReceipt receipt) {
+        var id = Objects.requireNonNull(topicId);
+        respond(List.of(ReceiptMessages.of(id, partition, receipt, isAtLeastOnce)), List.of());
+    }
+
+    @Override
+    public final void onRejected(ApiError error) {
+        meters.rejected("produce", error.reason().name());
+        respond(error);
+    }
+}
