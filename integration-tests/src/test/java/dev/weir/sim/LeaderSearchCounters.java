@@ -20,6 +20,10 @@ final class LeaderSearchCounters extends SimulationCounters {
     long requestsAfterTimeout;
     long timeouts;
     long streamTimeouts;
+    long executedLocally;
+    long forwarded;
+    long lateResponses;
+    long unknownOutcomes;
 
     @Override
     List<String> missingEvents() {
@@ -35,6 +39,10 @@ final class LeaderSearchCounters extends SimulationCounters {
         requireNonZero(missing, "request to a new leader after the timeout", requestsAfterTimeout);
         requireNonZero(missing, "request timeout", timeouts);
         requireNonZero(missing, "stream timeout", streamTimeouts);
+        requireNonZero(missing, "request to the routing node itself", executedLocally);
+        requireNonZero(missing, "forwarded request", forwarded);
+        requireNonZero(missing, "response to an abandoned attempt", lateResponses);
+        requireNonZero(missing, "unknown outcome", unknownOutcomes);
         return missing;
     }
 }

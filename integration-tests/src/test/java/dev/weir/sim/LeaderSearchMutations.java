@@ -3,7 +3,8 @@ package dev.weir.sim;
 
 import java.util.List;
 
-/// Injected bugs in `LeaderRetryPolicy`, which [LeaderSearchSimulation] must detect.
+/// Injected bugs in the router and its `LeaderRetryPolicy`, which [LeaderSearchSimulation] must
+/// detect.
 final class LeaderSearchMutations {
 
     static final List<Mutation> QUICK =
@@ -48,16 +49,65 @@ final class LeaderSearchMutations {
                             "EARLY",
                             "if (current != null && isNew(current)) {",
                             "if (current != null && isNew(current) && nowMs - sinceMs < waitMs)"
-                                    + " {"));
+                                    + " {"),
+                    inRouting(
+                            "a late response to a request is accepted",
+                            "STALE",
+                            "RoutedCall",
+                            "if (!attempt.isCurrent()) {",
+                            "if (!attempt.isCurrent() && failure != null) {"),
+                    inRouting(
+                            "a late rejection ends the current attempt of a stream",
+                            "STALE",
+                            "Route",
+                            "if (!isCurrent()) {",
+                            "if (isClosed) {"),
+                    inRouting(
+                            "a request is retried after its response was lost",
+                            "TWICE",
+                            "RoutedCall",
+                            "e.isSent() && retry == Retry.IF_NOT_APPLIED",
+                            "e.isSent() && retry == null"),
+                    inRouting(
+                            "a request is retried although a hung node may apply it",
+                            "TWICE",
+                            "RoutedCall",
+                            "if (retry == Retry.IF_NOT_APPLIED) {",
+                            "if (retry == null) {"),
+                    inRouting(
+                            "a request that was never sent has an unknown outcome",
+                            "EARLY",
+                            "RoutedCall",
+                            "e.isSent() && retry == Retry.IF_NOT_APPLIED",
+                            "retry == Retry.IF_NOT_APPLIED"),
+                    inRouting(
+                            "the leader is not checked while another node has the request",
+                            "SLOW",
+                            "Route",
+                            "pollIn(attempt.isLocal() ? null : router.remote);",
+                            "pollIn(null);"),
+                    inRouting(
+                            "a forwarded request is forwarded again",
+                            "LOOP",
+                            "Route",
+                            "if (caller.isForwarded()) {",
+                            "if (isClosed) {"),
+                    inRouting(
+                            "a forwarded request is retried after a rejection",
+                            "LOOP",
+                            "Route",
+                            "caller.isForwarded() || !LeaderErrors",
+                            "!LeaderErrors"));
 
     private static Mutation mutation(
             String name, String invariants, String original, String replacement) {
-        return new Mutation(
-                name,
-                invariants,
-                "broker-services/src/main/java/dev/weir/broker/routing/core/LeaderRetryPolicy.java",
-                original,
-                replacement);
+        return inRouting(name, invariants, "core/LeaderRetryPolicy", original, replacement);
+    }
+
+    private static Mutation inRouting(
+            String name, String invariants, String type, String original, String replacement) {
+        var file = "broker-services/src/main/java/dev/weir/broker/routing/" + type + ".java";
+        return new Mutation(name, invariants, file, original, replacement);
     }
 
     private LeaderSearchMutations() {}

@@ -1,25 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import dev.weir.broker.routing.LeaderRouter;
+import dev.weir.broker.routing.core.LeaderRetryPolicy;
 import dev.weir.broker.routing.core.Leadership;
+
+import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
 /// Simulates a node that routes requests and streams to the leader of one partition while that
-/// leader changes. The real `LeaderRetryPolicy` runs over a model of each node's view of the
-/// leadership. [SimLeaderSearchClient] checks the invariants.
+/// leader changes. Every node runs a real [LeaderRouter] over a model of its view of the
+/// leadership, and executes the requests forwarded to it through that router.
+/// [SimLeaderSearchClient] checks the invariants.
 final class LeaderSearchSimulation {
 
     static final int NODES = 3;
+
+    /// The node to which the clients connect. Like the others, it is sometimes the leader.
+    static final int ROUTING_NODE = 1;
 
     private static final long END_MS = 100_000;
 
     private static final int NO_LEADER = 0;
 
     /// The result of one election.
-    record Leader(int node, int epoch) {}
+    record Leader(int node, int epoch) {
+
+        Leadership toLeadership() {
+            return node == NO_LEADER
+                    ? new Leadership.NoLeader(epoch)
+                    : new Leadership.Leader(node, epoch);
+        }
+    }
 
     private final SimulationEngine engine;
     private final LeaderSearchCounters counters = new LeaderSearchCounters();
@@ -29,6 +44,9 @@ final class LeaderSearchSimulation {
     private final long[] downUntilMs = new long[NODES + 1];
     private Leader elected = new Leader(NO_LEADER, 0);
     private Leader image = elected;
+    private final LeaderRouter[] routers = new LeaderRouter[NODES + 1];
+    private long timerLateUntilMs = -1;
+    private @Nullable InvariantViolation violation;
 
     /// Runs a seed to its end or to the first invariant violation.
     static SimulationResult run(long seed, boolean isTracing) {
@@ -38,21 +56,47 @@ final class LeaderSearchSimulation {
     private LeaderSearchSimulation(long seed, boolean isTracing) {
         engine = new SimulationEngine(seed, isTracing);
         Arrays.fill(knownLeaders, elected);
-        for (int i = 0; i < 2; i++) {
-            searchers.add(new SimLeaderSearchClient(this, i % 2 == 0));
+        var timers = new Timers();
+        for (int node = 1; node <= NODES; node++) {
+            int id = node;
+            routers[id] =
+                    new LeaderRouter(
+                            id,
+                            _ -> (id == ROUTING_NODE ? image : knownLeaders[id]).toLeadership(),
+                            timers);
+        }
+        for (var kind : SimRoutedRequest.Kind.values()) {
+            searchers.add(new SimLeaderSearchClient(this, kind));
+        }
+    }
+
+    /// Rarely, a poll is six seconds late, as if the node had paused.
+    private final class Timers implements LeaderRouter.Scheduler {
+
+        @Override
+        public long nowMs() {
+            return engine.nowMs();
+        }
+
+        @Override
+        public void schedule(long delayMs, Runnable task) {
+            boolean isLate =
+                    delayMs == LeaderRetryPolicy.POLL_INTERVAL_MS && engine.nextInt(3_000) == 0;
+            if (isLate) {
+                counters.lateChecks++;
+                timerLateUntilMs = engine.nowMs() + 6_000;
+            }
+            engine.schedule(isLate ? 6_000 : delayMs, "poll", task);
         }
     }
 
     private SimulationResult run(long seed) {
-        InvariantViolation violation = null;
         try {
             elect();
             searchers.forEach(SimLeaderSearchClient::start);
-            while (engine.step(END_MS)) {
+            while (violation == null && engine.step(END_MS)) {
                 // The events check the invariants themselves.
             }
-        } catch (InvariantViolation e) {
-            violation = e;
         } catch (RuntimeException | Error e) {
             violation = new InvariantViolation("BROKEN", e.toString(), e);
         }
@@ -87,7 +131,7 @@ final class LeaderSearchSimulation {
         int untilMs = engine.pick(50, 500, 5_000, hasLeader ? 9_000 : 40_000);
         engine.schedule(1 + engine.nextInt(untilMs), "elect", this::elect);
         if (engine.nextInt(3) == 0) {
-            int node = 1 + engine.nextInt(NODES);
+            int node = 2 + engine.nextInt(NODES - 1);
             long endMs = engine.nowMs() + engine.pick(300, 3_000);
             (engine.nextInt(2) == 0 ? hangsUntilMs : downUntilMs)[node] = endMs;
             if (downUntilMs[node] > engine.nowMs()) {
@@ -104,7 +148,7 @@ final class LeaderSearchSimulation {
             engine.schedule(remainingMs, "learn", () -> onLeaderKnown(node, newLeader));
         } else if (newLeader.epoch > knownLeaders[node].epoch) {
             knownLeaders[node] = newLeader;
-            searchers.forEach(searcher -> searcher.onLeaderChangeAtNode(node, newLeader.epoch));
+            searchers.forEach(searcher -> searcher.onLeaderChangeAtNode(node));
         }
     }
 
@@ -125,9 +169,25 @@ final class LeaderSearchSimulation {
 
     /// Returns the leadership according to the image of the routing node.
     Leadership leadership() {
-        return image.node == NO_LEADER
-                ? new Leadership.NoLeader(image.epoch)
-                : new Leadership.Leader(image.node, image.epoch);
+        return image.toLeadership();
+    }
+
+    LeaderRouter router(int node) {
+        return routers[node];
+    }
+
+    /// Returns whether the poll for the routes that wait for a leader is delayed.
+    boolean isTimerLate() {
+        return engine.nowMs() <= timerLateUntilMs;
+    }
+
+    /// Records the first violation. It is not thrown, because the code under test would turn the
+    /// exception into an internal error response.
+    void reportViolation(String invariant, String message) {
+        if (violation == null) {
+            engine.trace("VIOLATED " + invariant + ": " + message);
+            violation = new InvariantViolation(invariant, message);
+        }
     }
 
     Leader leaderKnownTo(int node) {

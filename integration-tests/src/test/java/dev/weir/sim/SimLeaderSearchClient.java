@@ -1,21 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.net.PeerUnavailableException;
+import dev.weir.broker.routing.LeaderErrors;
+import dev.weir.broker.routing.LeaderRequest;
 import dev.weir.broker.routing.core.LeaderRetryPolicy;
-import dev.weir.broker.routing.core.LeaderRetryPolicy.Step;
 import dev.weir.broker.routing.core.Leadership;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.sim.SimRoutedRequest.Kind;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
 /// A client in [LeaderSearchSimulation] that issues a series of requests, or of streams, and checks
-/// the decisions of the [LeaderRetryPolicy] that each one uses.
+/// what the routing node's router does with each one.
 ///
 /// The invariants are:
 /// - `PAST`: nothing is sent to a leader whose epoch is known to be outdated.
 /// - `BUSY`: the same leader is not retried without a backoff.
-/// - `SLOW`: a new leader is tried promptly.
+/// - `SLOW`: a new leader is tried promptly, also if the old one is hung.
 /// - `EARLY`: the search does not give up before its timeout, or while there is a new leader.
 /// - `LATE`: the search does not continue after its timeout, unless there is a new leader.
+/// - `STALE`: the result of an abandoned attempt has no effect, and an attempt is abandoned only
+///   for a newer leader on another node.
+/// - `TWICE`: a request that is retriable only if not applied is applied at most once, and is not
+///   applied if it is rejected.
+/// - `LOOP`: a node neither forwards nor retries a request that was forwarded to it.
 final class SimLeaderSearchClient {
 
     /// A request that a node has held for this long counts as served, because connecting takes less
@@ -25,276 +40,312 @@ final class SimLeaderSearchClient {
     /// A tolerance for messages that are in flight when something changes.
     private static final int SLACK_MS = 20;
 
+    /// The routing node's end of an attempt.
+    private record Sent(int number, CompletableFuture<Integer> response, Runnable onServed) {}
+
+    /// A response that arrives although it is cancelled, as in a race.
+    private static final class UncancellableResponse extends CompletableFuture<Integer> {
+        @Override
+        public boolean cancel(boolean mayInterruptIfRunning) {
+            return false;
+        }
+    }
+
     private final LeaderSearchSimulation simulation;
     private final SimulationEngine engine;
-    private final boolean isStream;
-    private LeaderRetryPolicy search = new LeaderRetryPolicy(0);
+    private final LeaderSearchCounters counters;
+    private final Kind kind;
 
-    /// Increasing counters of attempts and checks. An event with an older number is ignored.
-    private int attempts;
+    /// The attempts that have not ended, including abandoned ones.
+    private final Map<SimLeaderAttempt, Sent> open = new LinkedHashMap<>();
 
-    private int checks;
-    private Leadership.@Nullable Leader target;
-    private Leadership.@Nullable Leader lastTarget;
-    private boolean isServed;
-    private boolean isHeld;
-    private boolean isIdle;
-    private boolean isNodePaused;
-    private long sentAtMs;
-    private long failedAtMs;
+    private @Nullable Search search;
 
-    /// The highest leader epoch seen in this search.
-    private int epochKnown;
-
-    /// The time since which no leader has served the request, and the limit on that wait.
-    private long unservedSinceMs;
-
-    private long timeoutMs;
-
-    SimLeaderSearchClient(LeaderSearchSimulation simulation, boolean isStream) {
+    SimLeaderSearchClient(LeaderSearchSimulation simulation, Kind kind) {
         this.simulation = simulation;
         this.engine = simulation.engine();
-        this.isStream = isStream;
+        this.counters = simulation.counters();
+        this.kind = kind;
     }
 
     void start() {
-        search = new LeaderRetryPolicy(engine.nowMs());
-        attempts++;
-        target = null;
-        lastTarget = null;
-        isIdle = false;
-        epochKnown = -1;
-        unservedSinceMs = engine.nowMs();
-        timeoutMs = LeaderRetryPolicy.LEADER_WAIT_MS;
-        check();
+        search = new Search();
+        search.start();
     }
 
-    private void startLater() {
-        attempts++;
-        target = null;
-        isIdle = true;
-        int startedAt = ++checks;
-        engine.schedule(
-                1 + engine.nextInt(2_000),
-                "start",
-                () -> {
-                    if (checks == startedAt) {
-                        start();
-                    }
-                });
-    }
-
-    private void check() {
-        isNodePaused = false;
-        switch (search.next(simulation.leadership(), engine.nowMs())) {
-            case Step.Send(var leader) -> send(leader);
-            case Step.Wait(long ms) -> {
-                boolean isLate = unservedMs() > timeoutMs + SLACK_MS;
-                require(
-                        target != null || !isLate,
-                        "LATE",
-                        "is still waiting after " + unservedMs() + " ms");
-                checkAfter(ms);
-            }
-            case Step.GiveUp _ -> onTimeout();
-        }
-    }
-
-    private long unservedMs() {
-        return engine.nowMs() - unservedSinceMs;
-    }
-
-    /// Schedules the next check. Rarely the check is six seconds late, as if the node had paused.
-    private void checkAfter(long ms) {
-        isNodePaused = target == null && engine.nextInt(3_000) == 0;
-        if (isNodePaused) {
-            simulation.counters().lateChecks++;
-        }
-        int number = ++checks;
-        engine.schedule(
-                isNodePaused ? 6_000 : ms,
-                "check",
-                () -> {
-                    if (checks == number) {
-                        check();
-                    }
-                });
-    }
-
-    // ------------------------------------------------------------------ invariants
-
-    private void require(boolean holds, String invariant, String message) {
-        if (!holds) {
-            throw new InvariantViolation(
-                    invariant, (isStream ? "a stream " : "a request ") + message);
-        }
-    }
-
-    private boolean isNewLeader(Leadership.Leader leader) {
-        return leader.epoch() >= epochKnown
-                && (lastTarget == null || leader.epoch() > lastTarget.epoch());
-    }
-
-    private void onTimeout() {
-        require(target == null, "EARLY", "timed out while an attempt was in flight");
-        require(unservedMs() >= timeoutMs, "EARLY", "timed out after only " + unservedMs() + " ms");
-        require(
-                !(simulation.leadership() instanceof Leadership.Leader leader
-                        && isNewLeader(leader)),
-                "EARLY",
-                "timed out although there is a new leader");
-        simulation.counters().timeouts++;
-        if (timeoutMs > LeaderRetryPolicy.LEADER_WAIT_MS) {
-            simulation.counters().streamTimeouts++;
-        }
-        startLater();
-    }
-
-    /// Handles a metadata change on the routing node by scheduling a check that a new leader is
-    /// tried promptly.
     void onImageChanged() {
-        if (!isIdle && simulation.leadership() instanceof Leadership.Leader leader) {
-            if (leader.epoch() < epochKnown) {
-                simulation.counters().staleImages++;
-            }
-            long maxDelayMs =
-                    target == null
-                            ? LeaderRetryPolicy.POLL_INTERVAL_MS
-                            : LeaderRetryPolicy.LEADER_CHECK_INTERVAL_MS;
-            int startedAt = attempts;
-            engine.schedule(maxDelayMs + 1, "soon", () -> checkRequested(leader, startedAt));
+        if (search != null) {
+            search.onImageChanged();
         }
     }
 
-    private void checkRequested(Leadership.Leader leader, int startedAt) {
-        boolean isOpen =
-                attempts == startedAt && !isNodePaused && simulation.leadership().equals(leader);
-        boolean isCurrentTarget = target != null && target.nodeId() == leader.nodeId();
-        require(
-                !isOpen || isCurrentTarget || !isNewLeader(leader),
-                "SLOW",
-                "was not sent to the new leader " + leader);
-    }
-
-    // ------------------------------------------------------------------ attempts
-
-    private void send(Leadership.Leader leader) {
-        engine.trace((isStream ? "stream" : "request") + " is sent to " + leader);
-        simulation.counters().requests++;
-        require(
-                leader.epoch() >= epochKnown,
-                "PAST",
-                "was sent to " + leader + " although epoch " + epochKnown + " is known");
-        boolean isSame = leader.equals(lastTarget);
-        require(
-                !isSame || engine.nowMs() - failedAtMs >= 10,
-                "BUSY",
-                "was retried without a backoff");
-        if (target != null) {
-            simulation.counters().hungNodesAbandoned++;
-            onAttemptEnded();
-        }
-        if (unservedMs() > timeoutMs + SLACK_MS) {
-            require(isNewLeader(leader), "LATE", "was still retried after " + unservedMs() + " ms");
-            simulation.counters().requestsAfterTimeout++;
-        }
-        target = leader;
-        lastTarget = leader;
-        sentAtMs = engine.nowMs();
-        epochKnown = leader.epoch();
-        int number = ++attempts;
-        if (simulation.isDown(leader.nodeId())) {
-            after(engine.pick(1, 1, 1_000), number, () -> onFailed(-1));
-        } else {
-            after(1 + engine.nextInt(8), number, () -> onArrived(leader, number));
-        }
-        checkAfter(LeaderRetryPolicy.LEADER_CHECK_INTERVAL_MS);
-    }
-
-    private void after(long ms, int number, Runnable event) {
-        engine.schedule(
-                ms,
-                "response",
-                () -> {
-                    if (attempts == number) {
-                        event.run();
-                    }
-                });
-    }
-
-    private void onArrived(Leadership.Leader leader, int number) {
-        int node = leader.nodeId();
-        long hangsMs = simulation.hangsForMs(node);
-        var knownLeader = simulation.leaderKnownTo(node);
-        if (hangsMs > 0) {
-            after(hangsMs, number, () -> onArrived(leader, number));
-        } else if (knownLeader.node() != node || knownLeader.epoch() != leader.epoch()) {
-            simulation.counters().rejected++;
-            onFailed(engine.nextInt(4) == 0 ? -1 : knownLeader.epoch());
-        } else if (isStream) {
-            simulation.counters().served++;
-            isServed = true;
-            search.onServed();
-        } else if (engine.nextInt(3) == 0) {
-            isHeld = true;
-            after(engine.nextInt(20_000), number, this::onResponse);
-        } else {
-            onResponse();
-        }
-    }
-
-    private void onResponse() {
-        simulation.counters().served++;
-        isHeld = false;
-        startLater();
-    }
-
-    /// Fails the current attempt if `node` was serving it, because the node's leadership has ended.
-    void onLeaderChangeAtNode(int node, int epoch) {
-        var leader = target;
-        if (leader != null && leader.nodeId() == node && (isServed || isHeld)) {
-            if (isServed) {
-                simulation.counters().lostWhileServed++;
-            } else if (engine.nowMs() - sentAtMs >= HELD_MS) {
-                simulation.counters().lostWhileWaiting++;
-            }
-            onFailed(epoch);
-        }
+    void onLeaderChangeAtNode(int node) {
+        attemptsAt(node).forEach(SimLeaderAttempt::onLeaderChange);
     }
 
     void onNodeDied(int node) {
-        if (target != null && target.nodeId() == node) {
-            onFailed(-1);
+        attemptsAt(node).forEach(SimLeaderAttempt::onNodeDied);
+    }
+
+    private List<SimLeaderAttempt> attemptsAt(int node) {
+        return open.keySet().stream().filter(each -> each.leader.nodeId() == node).toList();
+    }
+
+    private void require(boolean holds, String invariant, String message) {
+        if (!holds) {
+            simulation.reportViolation(invariant, "a request of kind " + kind + " " + message);
         }
     }
 
-    /// Ends the current attempt as failed.
-    ///
-    /// @param epoch the leader epoch in the rejection, or -1 if there is none
-    private void onFailed(int epoch) {
-        simulation.counters().failed++;
-        onAttemptEnded();
-        target = null;
-        attempts++;
-        epochKnown = Math.max(epochKnown, epoch);
-        if (epoch < 0) {
-            search.onFailed(engine.nowMs());
-        } else {
-            search.onRejected(epoch, engine.nowMs());
-        }
-        check();
-    }
+    /// One request or stream, and what the router is expected to know about it.
+    private final class Search implements LeaderRequest<Integer>, SimLeaderAttempt.Listener {
 
-    /// Updates the expected timeout when an attempt ends.
-    private void onAttemptEnded() {
-        if (isServed) {
-            timeoutMs = LeaderRetryPolicy.SERVED_WAIT_MS;
+        private final SimRoutedRequest routed =
+                new SimRoutedRequest(RequestContext.Source.CLIENT, this);
+
+        /// Increases whenever an attempt starts or ends. A check with an older number is ignored.
+        private int step;
+
+        private @Nullable SimLeaderAttempt current;
+        private Leadership.@Nullable Leader lastTarget;
+        private int acceptedNumber = -1;
+        private int applied;
+        private boolean isServed;
+        private boolean isResponseLost;
+        private boolean isRejected;
+        private long sentAtMs;
+        private long failedAtMs;
+
+        /// The highest leader epoch seen in this search.
+        private int epochKnown = -1;
+
+        /// The time since which no leader has served the request, and the limit on that wait.
+        private long unservedSinceMs = engine.nowMs();
+
+        private long timeoutMs = LeaderRetryPolicy.LEADER_WAIT_MS;
+
+        void start() {
+            checkTimeoutLater();
+            var router = simulation.router(LeaderSearchSimulation.ROUTING_NODE);
+            var _ = routed.start(router, kind).whenComplete(this::onResult);
         }
-        if (isServed || engine.nowMs() - sentAtMs >= HELD_MS) {
-            unservedSinceMs = engine.nowMs();
+
+        private long unservedMs() {
+            return engine.nowMs() - unservedSinceMs;
         }
-        isServed = false;
-        isHeld = false;
-        failedAtMs = engine.nowMs();
+
+        private boolean isNewLeader(Leadership leadership) {
+            return leadership instanceof Leadership.Leader leader
+                    && leader.epoch() >= epochKnown
+                    && (lastTarget == null || leader.epoch() > lastTarget.epoch());
+        }
+
+        /// Returns whether the image shows a newer leader on another node than the current
+        /// attempt's.
+        private boolean isCurrentReplaced() {
+            return current != null
+                    && simulation.leadership() instanceof Leadership.Leader leader
+                    && isNewLeader(leader)
+                    && leader.nodeId() != current.leader.nodeId();
+        }
+
+        // -------------------------------------------------------------- attempts
+
+        @Override
+        public CompletableFuture<Integer> executeLocal() {
+            counters.executedLocally++;
+            return send(LeaderSearchSimulation.ROUTING_NODE);
+        }
+
+        @Override
+        public CompletableFuture<Integer> executeRemote(int nodeId, RequestContext caller) {
+            return send(nodeId);
+        }
+
+        private CompletableFuture<Integer> send(int node) {
+            var leader = (Leadership.Leader) simulation.leadership();
+            engine.trace(kind + " is sent to " + leader);
+            counters.requests++;
+            require(search == this, "STALE", "was sent after its result");
+            require(
+                    node == leader.nodeId() && leader.epoch() >= epochKnown,
+                    "PAST",
+                    "was sent to " + leader + " although epoch " + epochKnown + " is known");
+            if (current != null) {
+                require(isCurrentReplaced(), "STALE", "was sent again while its leader had it");
+                counters.hungNodesAbandoned++;
+                onAttemptEnded();
+            }
+            require(
+                    !leader.equals(lastTarget) || engine.nowMs() - failedAtMs >= 10,
+                    "BUSY",
+                    "was retried without a backoff");
+            if (unservedMs() > timeoutMs + SLACK_MS) {
+                require(isNewLeader(leader), "LATE", "was retried after " + unservedMs() + " ms");
+                counters.requestsAfterTimeout++;
+            }
+            current = new SimLeaderAttempt(simulation, kind, leader, this);
+            lastTarget = leader;
+            sentAtMs = engine.nowMs();
+            epochKnown = leader.epoch();
+            var response =
+                    engine.nextInt(2) == 0
+                            ? new UncancellableResponse()
+                            : new CompletableFuture<Integer>();
+            open.put(current, new Sent(++step, response, routed.servedAction()));
+            current.send();
+            return response;
+        }
+
+        @Override
+        public void onApplied() {
+            applied++;
+            if (kind == Kind.IF_NOT_APPLIED) {
+                require(applied == 1, "TWICE", "was applied twice");
+                require(!isRejected, "TWICE", "was applied after it was rejected");
+            }
+        }
+
+        @Override
+        public void onServed(SimLeaderAttempt attempt) {
+            counters.served++;
+            isServed |= attempt == current;
+            open.get(attempt).onServed.run();
+        }
+
+        @Override
+        public void onEnded(SimLeaderAttempt attempt, @Nullable Throwable failure) {
+            var sent = open.remove(attempt);
+            if (attempt != current) {
+                counters.lateResponses++;
+            } else if (failure == null) {
+                acceptedNumber = sent.number;
+            } else {
+                onCurrentFailed(failure);
+            }
+            if (failure == null) {
+                sent.response.complete(sent.number);
+            } else {
+                sent.response.completeExceptionally(failure);
+            }
+            require(acceptedNumber < 0 || search != this, "SLOW", "did not return its response");
+        }
+
+        private void onCurrentFailed(Throwable failure) {
+            counters.failed++;
+            if (isServed) {
+                counters.lostWhileServed++;
+            } else if (engine.nowMs() - sentAtMs >= HELD_MS) {
+                counters.lostWhileWaiting++;
+            }
+            if (failure instanceof ApiException rejection) {
+                epochKnown = Math.max(epochKnown, LeaderErrors.epoch(rejection.error()));
+            }
+            isResponseLost = failure instanceof PeerUnavailableException lost && lost.isSent();
+            onAttemptEnded();
+            checkTimeoutLater();
+        }
+
+        /// Updates the expected timeout when an attempt ends.
+        private void onAttemptEnded() {
+            if (isServed) {
+                timeoutMs = LeaderRetryPolicy.SERVED_WAIT_MS;
+            }
+            if (isServed || engine.nowMs() - sentAtMs >= HELD_MS) {
+                unservedSinceMs = engine.nowMs();
+            }
+            isServed = false;
+            failedAtMs = engine.nowMs();
+            current = null;
+            step++;
+        }
+
+        // -------------------------------------------------------------- results and delays
+
+        private void onResult(@Nullable Integer number, @Nullable Throwable failure) {
+            engine.trace(kind + " ends with " + (failure == null ? number : failure));
+            if (failure == null) {
+                counters.served++;
+                require(number == acceptedNumber, "STALE", "got the response to an old attempt");
+            } else {
+                switch (((ApiException) failure).error().reason()) {
+                    case OUTCOME_UNKNOWN -> onOutcomeUnknown();
+                    case NOT_LEADER, NO_LEADER -> onTimeout();
+                    default -> require(false, "STALE", "failed with " + failure);
+                }
+            }
+            search = null;
+            current = null;
+            step++;
+            engine.schedule(1 + engine.nextInt(2_000), "start", SimLeaderSearchClient.this::start);
+        }
+
+        private void onOutcomeUnknown() {
+            counters.unknownOutcomes++;
+            require(
+                    kind == Kind.IF_NOT_APPLIED
+                            && (current == null ? isResponseLost : isCurrentReplaced()),
+                    "EARLY",
+                    "has an unknown outcome although it could be retried");
+        }
+
+        private void onTimeout() {
+            isRejected = true;
+            require(current == null, "EARLY", "timed out while an attempt was in flight");
+            require(unservedMs() >= timeoutMs, "EARLY", "timed out after " + unservedMs() + " ms");
+            require(
+                    !isNewLeader(simulation.leadership()),
+                    "EARLY",
+                    "timed out although there is a new leader");
+            require(
+                    kind != Kind.IF_NOT_APPLIED || applied == 0,
+                    "TWICE",
+                    "was applied but rejected");
+            counters.timeouts++;
+            if (timeoutMs > LeaderRetryPolicy.LEADER_WAIT_MS) {
+                counters.streamTimeouts++;
+            }
+        }
+
+        private void checkTimeoutLater() {
+            int startedAt = step;
+            engine.schedule(
+                    Math.max(0, timeoutMs - unservedMs()) + SLACK_MS,
+                    "timeout",
+                    () -> {
+                        if (step == startedAt && !simulation.isTimerLate()) {
+                            require(
+                                    false,
+                                    "LATE",
+                                    "is still waiting after " + unservedMs() + " ms");
+                        }
+                    });
+        }
+
+        /// Schedules a check that a new leader is tried promptly. A local replica reports a leader
+        /// change itself.
+        void onImageChanged() {
+            if (simulation.leadership() instanceof Leadership.Leader leader) {
+                if (leader.epoch() < epochKnown) {
+                    counters.staleImages++;
+                }
+                long maxDelayMs =
+                        current == null
+                                ? LeaderRetryPolicy.POLL_INTERVAL_MS
+                                : LeaderRetryPolicy.LEADER_CHECK_INTERVAL_MS;
+                int startedAt = step;
+                engine.schedule(maxDelayMs + 1, "soon", () -> checkRequested(leader, startedAt));
+            }
+        }
+
+        private void checkRequested(Leadership.Leader leader, int startedAt) {
+            if (step == startedAt && simulation.leadership().equals(leader)) {
+                boolean isDue =
+                        current == null
+                                ? isNewLeader(leader) && !simulation.isTimerLate()
+                                : isCurrentReplaced() && !current.isLocal();
+                require(!isDue, "SLOW", "was not sent to the new leader " + leader);
+            }
+        }
     }
 }

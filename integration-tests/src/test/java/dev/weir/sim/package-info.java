@@ -9,7 +9,7 @@
 ///
 /// Separate simulations cover consumer groups ([dev.weir.sim.GroupSimulation],
 /// [dev.weir.sim.ClassicGroupSimulation]), produce forwarding
-/// ([dev.weir.sim.ForwardingSimulation]), leader discovery ([dev.weir.sim.LeaderSearchSimulation])
+/// ([dev.weir.sim.ForwardingSimulation]), leader routing ([dev.weir.sim.LeaderSearchSimulation])
 /// and restored voters ([dev.weir.sim.VoterSimulation]). All run on
 /// [dev.weir.sim.SimulationEngine]. [dev.weir.sim.MutationTest] verifies that they detect injected
 /// bugs.
