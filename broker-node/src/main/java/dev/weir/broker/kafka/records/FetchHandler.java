@@ -56,12 +56,14 @@ public final class FetchHandler implements KafkaApiHandler<FetchRequestData> {
             handleIncremental(request, call);
             return;
         }
-        if (request.sessionId() != 0) {
+        var principal = call.caller().principal();
+        if (request.sessionId() != 0 && sessions.find(request.sessionId(), principal) != null) {
             sessions.close(request.sessionId());
         }
         // A request without partitions only closes a session.
         boolean isCached = epoch == FetchSessionCache.INITIAL_EPOCH && !request.topics().isEmpty();
-        var slot = isCached ? sessions.open(isById(call), partitionCount(request)) : null;
+        var slot =
+                isCached ? sessions.open(principal, isById(call), partitionCount(request)) : null;
         if (slot == null) {
             sessions.sessionless().handle(new InFlightFetch(request, call, true, 0));
         } else {
@@ -70,7 +72,7 @@ public final class FetchHandler implements KafkaApiHandler<FetchRequestData> {
     }
 
     private void handleIncremental(FetchRequestData request, KafkaCall call) {
-        var slot = sessions.find(request.sessionId());
+        var slot = sessions.find(request.sessionId(), call.caller().principal());
         if (slot == null || !sessions.resize(slot, partitionCount(request))) {
             // The session was evicted or belongs to another node. The client starts over with a
             // full fetch.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.records;
 
+import dev.weir.broker.security.Principal;
+
 import org.jspecify.annotations.Nullable;
 
 import java.util.Comparator;
@@ -35,12 +37,14 @@ final class FetchSessionCache {
 
         private final int id;
         private final FetchSession session;
+        private final Principal owner;
         private final boolean isById;
         private int nextEpoch = 1;
         private long lastUsedMs;
         private int partitions;
 
-        private Entry(int id, FetchSession session, boolean isById, long nowMs) {
+        private Entry(int id, FetchSession session, Principal owner, boolean isById, long nowMs) {
+            this.owner = owner;
             this.lastUsedMs = nowMs;
             this.id = id;
             this.session = session;
@@ -82,7 +86,7 @@ final class FetchSessionCache {
     ///
     /// @param partitionCount the number of partitions in the first fetch
     /// @return `null` if the cache is full
-    synchronized @Nullable Entry open(boolean isById, int partitionCount) {
+    synchronized @Nullable Entry open(Principal owner, boolean isById, int partitionCount) {
         evict();
         if (entries.size() >= maxSessions || partitions + partitionCount > maxPartitions) {
             return null;
@@ -93,7 +97,7 @@ final class FetchSessionCache {
         } while (entries.containsKey(id));
         int sessionId = id;
         var session = new FetchSession(context, true, () -> close(sessionId));
-        var entry = new Entry(id, session, isById, clock.getAsLong());
+        var entry = new Entry(id, session, owner, isById, clock.getAsLong());
         entries.put(id, entry);
         setPartitions(entry, partitionCount);
         return entry;
@@ -110,8 +114,11 @@ final class FetchSessionCache {
         oldest.ifPresent(entry -> close(entry.id));
     }
 
-    synchronized @Nullable Entry find(int id) {
-        return entries.get(id);
+    /// Returns a session only to the principal that opened it. Session ids can be guessed, and a
+    /// response names the session's topics.
+    synchronized @Nullable Entry find(int id, Principal caller) {
+        var entry = entries.get(id);
+        return entry != null && entry.owner.equals(caller) ? entry : null;
     }
 
     /// Validates the epoch of a request and advances the session to the next epoch.

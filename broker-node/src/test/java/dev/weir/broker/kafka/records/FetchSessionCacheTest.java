@@ -3,61 +3,72 @@ package dev.weir.broker.kafka.records;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.security.Principal;
+
 import org.junit.jupiter.api.Test;
 
 /// Tests the eviction policy and the size limits of [FetchSessionCache], with a manual clock.
 class FetchSessionCacheTest {
 
     private static final long MINUTE_MS = 60_000;
+    private static final Principal OWNER = new Principal.User("alice");
 
     private long nowMs;
     private final FetchSessionCache sessions = new FetchSessionCache(null, 2, 100, () -> nowMs);
 
     @Test
     void fullCacheEvictsOnlyIdleSessions() {
-        var first = sessions.open(true, 1);
+        var first = sessions.open(OWNER, true, 1);
         nowMs = MINUTE_MS;
-        var second = sessions.open(true, 1);
+        var second = sessions.open(OWNER, true, 1);
 
-        assertThat(sessions.open(true, 1)).isNull();
+        assertThat(sessions.open(OWNER, true, 1)).isNull();
 
         nowMs = 2 * MINUTE_MS + 1;
-        assertThat(sessions.open(true, 1)).isNotNull();
-        assertThat(sessions.find(first.id())).isNull();
-        assertThat(sessions.find(second.id())).isSameAs(second);
+        assertThat(sessions.open(OWNER, true, 1)).isNotNull();
+        assertThat(sessions.find(first.id(), OWNER)).isNull();
+        assertThat(sessions.find(second.id(), OWNER)).isSameAs(second);
+    }
+
+    @Test
+    void onlyOwnerFindsSession() {
+        var session = sessions.open(OWNER, true, 1);
+
+        assertThat(sessions.find(session.id(), new Principal.User("mallory"))).isNull();
+        assertThat(sessions.find(session.id(), new Principal.User("alice"))).isSameAs(session);
     }
 
     @Test
     void activeSessionIsNotEvicted() {
-        var first = sessions.open(true, 1);
+        var first = sessions.open(OWNER, true, 1);
         nowMs = MINUTE_MS;
-        sessions.open(true, 1);
+        sessions.open(OWNER, true, 1);
         nowMs = 2 * MINUTE_MS;
         assertThat(sessions.advance(first, 1)).isTrue();
         assertThat(sessions.advance(first, 1)).isFalse();
         nowMs = 2 * MINUTE_MS + 1;
 
-        assertThat(sessions.open(true, 1)).isNull();
-        assertThat(sessions.find(first.id())).isSameAs(first);
+        assertThat(sessions.open(OWNER, true, 1)).isNull();
+        assertThat(sessions.find(first.id(), OWNER)).isSameAs(first);
     }
 
     @Test
     void rejectsSessionsBeyondTotalPartitionLimit() {
-        var first = sessions.open(true, 60);
+        var first = sessions.open(OWNER, true, 60);
 
-        assertThat(sessions.open(true, 41)).isNull();
+        assertThat(sessions.open(OWNER, true, 41)).isNull();
         sessions.close(first.id());
-        assertThat(sessions.open(true, 41)).isNotNull();
+        assertThat(sessions.open(OWNER, true, 41)).isNotNull();
     }
 
     @Test
     void closesASessionThatGrowsBeyondTheTotalNumberOfPartitions() {
-        var kept = sessions.open(true, 60);
-        var growing = sessions.open(true, 1);
+        var kept = sessions.open(OWNER, true, 60);
+        var growing = sessions.open(OWNER, true, 1);
 
         assertThat(sessions.resize(growing, 40)).isTrue();
         assertThat(sessions.resize(growing, 41)).isFalse();
-        assertThat(sessions.find(growing.id())).isNull();
-        assertThat(sessions.find(kept.id())).isSameAs(kept);
+        assertThat(sessions.find(growing.id(), OWNER)).isNull();
+        assertThat(sessions.find(kept.id(), OWNER)).isSameAs(kept);
     }
 }
