@@ -75,7 +75,7 @@ public final class GroupMemberCore<C> {
     private boolean isLeaving;
 
     /// The time at which a join without a member ID was last abandoned or disconnected before any
-    /// response, or empty.
+    /// response, or the member last gave up its ID, or empty.
     private OptionalLong abandonedJoinAtNs = OptionalLong.empty();
 
     /// The time of the last response from the current stream's node.
@@ -201,7 +201,11 @@ public final class GroupMemberCore<C> {
                     return onRejected(cause);
                 }
             }
-            case MembershipEndReason.Removed(RuntimeException cause) -> loseAssignment(cause);
+            case MembershipEndReason.Removed(RuntimeException cause) -> {
+                loseAssignment(cause);
+                // A deposed coordinator may report this while its successor still has the member.
+                recordAbandonedJoin(nowNs);
+            }
             case MembershipEndReason.Rejected(RuntimeException cause) -> {
                 return onRejected(cause);
             }
@@ -286,7 +290,7 @@ public final class GroupMemberCore<C> {
         return drain();
     }
 
-    /// Records that the coordinator may have created a member whose ID this client never received.
+    /// Records that the coordinator may have a member of this client whose ID the client lacks.
     private void recordAbandonedJoin(long nowNs) {
         if (memberId.isEmpty()) {
             abandonedJoinAtNs = OptionalLong.of(nowNs);
