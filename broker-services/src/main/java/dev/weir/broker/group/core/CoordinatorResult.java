@@ -19,6 +19,9 @@ import java.util.function.LongConsumer;
 /// fail between two of them.
 final class CoordinatorResult implements CoordinatorShard.Result<GroupEffect, GroupStateRecord> {
 
+    /// The records before the last [#keepOrder], which later records no longer replace.
+    private final List<GroupStateRecord> fixedRecords = new ArrayList<>();
+
     private final SequencedMap<GroupStateRecord.Key, GroupStateRecord> records =
             new LinkedHashMap<>();
 
@@ -50,13 +53,21 @@ final class CoordinatorResult implements CoordinatorShard.Result<GroupEffect, Gr
         assignmentRecords.put(member.key(), member);
     }
 
+    /// Ensures that the records so far are written before all later ones, for a change that is
+    /// valid only because of them.
+    void keepOrder() {
+        fixedRecords.addAll(records.values());
+        records.clear();
+    }
+
     void addEffect(GroupEffect effect) {
         effects.add(effect);
     }
 
     @Override
     public List<GroupStateRecord> records() {
-        var all = new ArrayList<>(records.values());
+        var all = new ArrayList<>(fixedRecords);
+        all.addAll(records.values());
         all.addAll(assignmentRecords.values());
         return all;
     }

@@ -296,6 +296,8 @@ final class Group {
             respond(request.callId(), Optional.of(GroupError.GROUP_NOT_EMPTY), result);
             return;
         }
+        // The record in which the last owner released a partition may still be pending.
+        result.keepOrder();
         request.offsets()
                 .forEach(
                         (partition, offset) ->

@@ -419,6 +419,28 @@ class ConsumerGroupTest {
     }
 
     @Test
+    void alteredOffsetIsLoggedAfterReleaseOfItsPartition() {
+        groups.createTopic("t", 2);
+        long first = groups.join("t");
+        groups.isLogSlow = true;
+        groups.join("t");
+        groups.commitLog();
+        var kept = groups.partitions(first);
+        var released = partition("t", kept.contains(partition("t", 0)) ? 1 : 0);
+        groups.commit(first, 1, kept.iterator().next(), 1);
+        groups.log.clear();
+
+        groups.handle(new GroupEvent.Acknowledged(first, groups.assignment(first).epoch()));
+        groups.setOffset(released, 7);
+        groups.handle(new GroupEvent.Left(first));
+        groups.commitLog();
+
+        assertThat(groups.log.subList(0, 2))
+                .hasExactlyElementsOfTypes(
+                        GroupStateRecord.MemberSaved.class, GroupStateRecord.OffsetSaved.class);
+    }
+
+    @Test
     void expiresOffsetsOfEmptyGroupAfterRetention() {
         groups.createTopic("t", 1);
         long first = groups.join("t");
