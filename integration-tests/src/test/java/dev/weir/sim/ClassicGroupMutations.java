@@ -30,7 +30,7 @@ final class ClassicGroupMutations {
                                     "ClassicRebalance",
                                     "} else if (isComplete) {",
                                     "} else if (isComplete || !sessions.isEmpty()) {")
-                            .withLikelySeed(2435));
+                            .withLikelySeed(81));
 
     private ClassicGroupMutations() {}
 }

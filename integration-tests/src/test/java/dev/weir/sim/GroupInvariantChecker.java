@@ -35,8 +35,14 @@ final class GroupInvariantChecker {
 
     private record Mark(Key key, String memberId, long offset, int lineage) {}
 
+    /// A member started to read at the committed offset.
+    ///
+    /// @param lineage the newest lineage at that time
+    private record Start(String memberId, long offset, int lineage) {}
+
     /// The commit history of one partition in one group.
     private static final class PartitionHistory {
+        final List<Start> starts = new ArrayList<>();
         long lastMark = -1;
         long deletedAtMark = -1;
         int lineage;
@@ -256,6 +262,7 @@ final class GroupInvariantChecker {
         }
         long offset = start.getAsLong();
         if (committed != null && committed.offset() == offset) {
+            history.starts.add(new Start(memberId, offset, lineages));
             return history.lineage;
         }
         int lineage = ownLineages.getOrDefault(offset, -1);
@@ -330,7 +337,7 @@ final class GroupInvariantChecker {
                         || (position.lineage() == history.lineage
                                 && now != null
                                 && now.offset() < position.offset());
-        if (!isStored && isBehind && exists(partition)) {
+        if (!isStored && isBehind && exists(partition) && !isTakenOverAt(history, position)) {
             throw new InvariantViolation(
                     "K",
                     group
@@ -341,6 +348,21 @@ final class GroupInvariantChecker {
                             + ", which is behind the confirmed "
                             + position);
         }
+    }
+
+    /// Returns whether another member continued at a position. A consumer does not send an offset
+    /// that is already committed, even after a seek, and may confirm it after the next owner has
+    /// committed.
+    private boolean isTakenOverAt(
+            PartitionHistory history, SimConsumerPositions.Position position) {
+        // A removed member may start at its position only after its successor did.
+        int sinceLineage = removed.contains(position.memberId()) ? 0 : position.lineage();
+        return history.starts.stream()
+                .anyMatch(
+                        start ->
+                                start.offset() == position.offset()
+                                        && start.lineage() >= sinceLineage
+                                        && !start.memberId().equals(position.memberId()));
     }
 
     /// Checks that a member whose commit was rejected does not own the partition.

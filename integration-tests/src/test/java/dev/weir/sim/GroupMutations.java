@@ -26,7 +26,7 @@ final class GroupMutations {
                                     "ConsumerGroup",
                                     "entry != null && entry.assignedEpoch() <= memberEpoch",
                                     "entry != null")
-                            .withLikelySeed(35),
+                            .withLikelySeed(14),
                     inGroup(
                             "a new coordinator does not wait for members to reconnect",
                             "P",
@@ -67,14 +67,14 @@ final class GroupMutations {
                                     // Uses up the request for a report, which would hide the stall.
                                     "var updated = nextAssignment(member);"
                                         + " session.reports().shouldRequestReport(updated.orElse(member));")
-                            .withLikelySeed(63),
+                            .withLikelySeed(7),
                     inGroup(
                                     "a partition is released while a heartbeat member reports it",
                                     "O",
                                     "HeartbeatMembers",
                                     "&& !owned.contains(partition)",
                                     "")
-                            .withLikelySeed(136),
+                            .withLikelySeed(233),
                     inClient(
                             "a consumer acknowledges a revocation while its application still reads"
                                     + " the partition",

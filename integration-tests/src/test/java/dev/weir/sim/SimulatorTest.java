@@ -114,6 +114,16 @@ class SimulatorTest {
         assertThat(SimulationScenario.CLUSTER.run(8397, false).violation()).isNull();
     }
 
+    /// In seed 578, an admin client alters an offset while the release of its partition is not yet
+    /// written. In seeds 826 and 7117, a commit that changes nothing is confirmed after the next
+    /// owner's commit. In seed 11886, a deposed coordinator tells a static member that it is
+    /// unknown.
+    @ParameterizedTest
+    @ValueSource(longs = {578, 826, 7117, 11886})
+    void groupInvariantsHoldInRegressionSeeds(long seed) {
+        assertThat(SimulationScenario.GROUPS.run(seed, false).violation()).isNull();
+    }
+
     /// Continues after the seeds of the tests above.
     @ParameterizedTest
     @CsvSource({"CLUSTER, 171, 700", "GROUPS, 101, 900", "CLASSIC, 101, 400"})
