@@ -6,9 +6,7 @@ import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.catalog.QuorumProgressService;
 import dev.weir.broker.catalog.ReplicaDiskUsageService;
 import dev.weir.broker.fetch.FetchService;
-import dev.weir.broker.group.GroupMembershipService;
-import dev.weir.broker.group.GroupRouter;
-import dev.weir.broker.group.LocalGroupService;
+import dev.weir.broker.group.GroupService;
 import dev.weir.broker.kafka.KafkaAdapter;
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaHandlerRegistry;
@@ -32,7 +30,6 @@ import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.produce.ProduceService;
 import dev.weir.broker.produce.ProducerIdService;
 import dev.weir.broker.reassignment.ReassignmentService;
-import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.kafka.KafkaApi;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.common.Endpoint;
@@ -51,7 +48,6 @@ import org.jspecify.annotations.Nullable;
 final class KafkaAdapterFactory {
 
     private final ServiceWiring.Dependencies dependencies;
-    private final RequestPartitionResolver router;
 
     private final ProduceService produceService;
     private final ProducerIdService producerIds;
@@ -62,11 +58,10 @@ final class KafkaAdapterFactory {
     private final ReassignmentService reassignments;
     private final QuorumProgressService quorum;
     private final StreamTimer timers;
-    private final GroupRouter groups;
+    private final GroupService groups;
 
     KafkaAdapterFactory(
             ServiceWiring.Dependencies dependencies,
-            RequestPartitionResolver router,
             ProduceService produceService,
             ProducerIdService producerIds,
             FetchService fetch,
@@ -75,11 +70,10 @@ final class KafkaAdapterFactory {
             MetadataReadService metadata,
             ReplicaDiskUsageService usages,
             QuorumProgressService quorum,
-            GroupRouter groups,
+            GroupService groups,
             StreamTimer timers) {
         this.groups = groups;
         this.dependencies = dependencies;
-        this.router = router;
 
         this.produceService = produceService;
         this.producerIds = producerIds;
@@ -110,7 +104,7 @@ final class KafkaAdapterFactory {
                         localHandlers,
                         loops.workers(),
                         loops.channelType(),
-                        new GroupMembershipService(groups, router)::findCoordinator);
+                        groups::findCoordinator);
         return new KafkaAdapter(
                 context, GatewayHandlerFactory.wrap(handlers(gatewayView), nodes), streams);
     }
@@ -132,12 +126,7 @@ final class KafkaAdapterFactory {
         var handlers = new KafkaHandlerRegistry();
         registerDataHandlers(handlers, node);
         new AdminHandlerRegistrar(admin, reassignments, node, usages, quorum).register(handlers);
-        GroupHandlerRegistrar.register(
-                handlers,
-                new GroupMembershipService(groups, router),
-                new LocalGroupService(groups),
-                groups.access(),
-                node);
+        GroupHandlerRegistrar.register(handlers, groups, node);
         return handlers;
     }
 

@@ -13,10 +13,9 @@ import dev.weir.broker.catalog.ServerIdentity;
 import dev.weir.broker.catalog.wire.MetadataPeers;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.fetch.FetchService;
-import dev.weir.broker.group.GroupAdminService;
 import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.group.GroupRouter;
-import dev.weir.broker.grpc.GrpcReadDependencies;
+import dev.weir.broker.group.GroupService;
 import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.grpc.InProcessGrpcServer;
 import dev.weir.broker.grpc.UnaryCallExecutor;
@@ -33,7 +32,6 @@ import dev.weir.broker.grpc.admin.ReplicaSalvageGrpcHandler;
 import dev.weir.broker.grpc.fetch.FetchGrpcHandler;
 import dev.weir.broker.grpc.group.ConsumeStreamFactory;
 import dev.weir.broker.grpc.group.GroupGrpcHandler;
-import dev.weir.broker.grpc.group.GrpcRemoteGroupClient;
 import dev.weir.broker.grpc.produce.GrpcProduceDependencies;
 import dev.weir.broker.grpc.produce.ProduceGrpcHandler;
 import dev.weir.broker.grpc.produce.ProduceRequestDispatcher;
@@ -261,14 +259,13 @@ public final class ServiceWiring implements AutoCloseable {
 
         wireAdmin();
 
-        var clusterStatus = wireStatus(groups);
+        var clusterStatus = wireStatus(groups.router());
 
         var reassignments = wireReassignments(clusterStatus);
 
         kafkaFactory =
                 new KafkaAdapterFactory(
                         dependencies,
-                        resolver,
                         produce,
                         producerIds,
                         fetch,
@@ -367,31 +364,27 @@ public final class ServiceWiring implements AutoCloseable {
                 resources);
     }
 
-    private GroupRouter wireGroups() {
-        var fetch =
-                new GrpcReadDependencies(
-                        resolver,
-                        partitionCounts,
-                        forwarding,
-                        resources,
-                        MemoryLimits.of(dependencies.config()).forSubscriptions(),
-                        workers,
-                        timers,
-                        streams);
+    private GroupService wireGroups() {
         var groups =
-                new GroupRouter(dependencies.groups(), dependencies.metadata(), forwarding, access);
-        var groupAdmin =
-                new GroupAdminService(
-                        groups, resolver, offsets, new GrpcRemoteGroupClient(dependencies.peers()));
+                new GroupService(
+                        new GroupRouter(
+                                nodeId,
+                                dependencies.groups(),
+                                dependencies.metadata(),
+                                router,
+                                access),
+                        offsets,
+                        peers);
         var consumeStreams =
                 new ConsumeStreamFactory(
                         inProcessServer,
                         new MemoryBudget(
                                 budgets.clients().produce().limitBytes() / CONSUME_BUDGET_DIVISOR),
                         budgets.consume(),
-                        fetch);
+                        resources,
+                        streams);
         serveOnBothListeners(
-                new GroupGrpcHandler(groups, groupAdmin, fetch, calls("group"), consumeStreams)
+                new GroupGrpcHandler(groups, calls("group"), streams, consumeStreams)
                         .bindService());
         return groups;
     }

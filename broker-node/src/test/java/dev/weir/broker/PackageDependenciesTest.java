@@ -60,10 +60,10 @@ class PackageDependenciesTest {
                     "produce: error limits metadata metrics net routing security GRPC",
                     "fetch: error limits metrics net routing security GRPC",
                     "admin: config error limits metadata metrics problem routing security",
-                    "group: coordinator error limits metadata routing security",
+                    "group: coordinator error limits metadata net routing security GRPC",
                     "catalog: admin coordinator error group limits metadata net security GRPC",
                     "resend: error fetch",
-                    "explain: coordinator group",
+                    "explain: coordinator group security",
                     "status: admin error explain group limits metadata metrics problem routing"
                             + " security",
                     "health: admin explain group metadata problem security status",

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.group.CoordinatorResponseListener;
+import dev.weir.broker.coordinator.CoordinatorListener;
 import dev.weir.broker.group.classic.core.ClassicResponse;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupCoordinatorSettings;
@@ -132,7 +132,7 @@ final class ClassicGroupSimulation extends CoordinatorSimulation {
         }
         boolean isResponseLost = isFaulty() && engine.chance(30);
         var listener =
-                new CoordinatorResponseListener() {
+                new CoordinatorListener<GroupEffect>() {
                     @Override
                     public void onEffect(GroupEffect response) {
                         trackSyncedGeneration(response);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.group.CoordinatorResponseListener;
+import dev.weir.broker.coordinator.CoordinatorListener;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupEvent;
@@ -293,7 +293,7 @@ final class GroupFaultInjector {
     }
 
     /// Discards the response to an admin operation.
-    private static final class IgnoringListener implements CoordinatorResponseListener {
+    private static final class IgnoringListener implements CoordinatorListener<GroupEffect> {
 
         @Override
         public void onEffect(GroupEffect effect) {}

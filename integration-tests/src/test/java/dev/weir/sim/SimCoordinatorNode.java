@@ -2,10 +2,10 @@
 package dev.weir.sim;
 
 import dev.weir.broker.coordinator.CoordinatorEnvironment;
+import dev.weir.broker.coordinator.CoordinatorListener;
 import dev.weir.broker.coordinator.CoordinatorRuntime;
 import dev.weir.broker.coordinator.CoordinatorTopic;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
-import dev.weir.broker.group.CoordinatorResponseListener;
 import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.group.core.GroupCoordinatorShard.Input;
 import dev.weir.broker.group.core.GroupEffect;
@@ -149,7 +149,11 @@ final class SimCoordinatorNode implements SimulationEngine.Process, CoordinatorE
 
     /// Passes an event to the coordinator, or tells the listener that this node is not the
     /// coordinator.
-    void submit(String group, long number, GroupEvent event, CoordinatorResponseListener listener) {
+    void submit(
+            String group,
+            long number,
+            GroupEvent event,
+            CoordinatorListener<GroupEffect> listener) {
         Objects.requireNonNull(runtime)
                 .submit(
                         topic -> CoordinatorTopic.partitionOf(group, topic),

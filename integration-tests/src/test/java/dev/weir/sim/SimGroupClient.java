@@ -8,10 +8,13 @@ import dev.weir.broker.group.core.MemberClientInfo;
 import org.jspecify.annotations.Nullable;
 
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /// The base class of simulated consumer group members. Models an application's poll loop and its
 /// process, which can exit, crash, pause and restart.
 abstract class SimGroupClient implements SimGroupStream.Client {
+    /// The permission of every simulated member.
+    static final Predicate<String> ALL_TOPICS = _ -> true;
 
     /// The configuration of a client, which is the same after a restart.
     ///
@@ -191,7 +194,8 @@ abstract class SimGroupClient implements SimGroupStream.Client {
                                 profile.instanceId(),
                                 MemberClientInfo.withStream(profile.name(), Optional.empty()),
                                 profile.subscription(),
-                                simulation.plan().rebalanceMs()));
+                                simulation.plan().rebalanceMs(),
+                                ALL_TOPICS));
         return stream;
     }
 }

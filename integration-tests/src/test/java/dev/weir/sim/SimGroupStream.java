@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
-import dev.weir.broker.group.CoordinatorResponseListener;
+import dev.weir.broker.coordinator.CoordinatorListener;
 import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupError;
 import dev.weir.broker.group.core.GroupEvent;
@@ -12,7 +12,7 @@ import java.util.function.LongFunction;
 
 /// A simulated stream between a group member and its presumed coordinator. It delivers messages in
 /// order after a random delay, and loses those in flight when it breaks.
-final class SimGroupStream implements CoordinatorResponseListener {
+final class SimGroupStream implements CoordinatorListener<GroupEffect> {
 
     /// The member's end of the stream.
     interface Client extends SimulationEngine.Process {

@@ -121,7 +121,8 @@ final class SimHeartbeatMember extends SimGroupClient {
                                 client,
                                 changes,
                                 rebalanceMs,
-                                owned));
+                                owned,
+                                ALL_TOPICS));
     }
 
     private void send(LongFunction<GroupEvent> event) {

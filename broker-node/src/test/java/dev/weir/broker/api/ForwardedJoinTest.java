@@ -4,8 +4,11 @@ package dev.weir.broker.api;
 import static dev.weir.broker.group.GroupCoordinator.OFFSETS_TOPIC;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.weir.api.v1.Assignment;
+import dev.weir.api.v1.DeleteGroupRequest;
+import dev.weir.api.v1.DeleteGroupResponse;
 import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.api.v1.JoinRequest;
 import dev.weir.api.v1.JoinResponse;
@@ -13,29 +16,24 @@ import dev.weir.broker.EmptyPartitionRegistry;
 import dev.weir.broker.FrozenMetadataSource;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.group.GroupAdminService;
 import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.group.GroupRouter;
+import dev.weir.broker.group.GroupService;
 import dev.weir.broker.group.core.GroupCoordinatorSettings;
 import dev.weir.broker.group.core.GroupMemoryBudget;
 import dev.weir.broker.grpc.CallerInterceptor;
-import dev.weir.broker.grpc.GrpcReadDependencies;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.grpc.group.GroupGrpcHandler;
-import dev.weir.broker.grpc.group.GrpcRemoteGroupClient;
-import dev.weir.broker.limits.FetchMemoryLimiter;
-import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.limits.TestResources;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.net.ContextHeader;
-import dev.weir.broker.routing.ForwardingResources;
-import dev.weir.broker.routing.PartitionCountNotifier;
-import dev.weir.broker.routing.RequestPartitionResolver;
+import dev.weir.broker.net.PeerClient;
+import dev.weir.broker.routing.LeaderRouter;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.AccessControl;
-import dev.weir.broker.security.Authorizer;
+import dev.weir.broker.security.Authorizer.Resource;
 import dev.weir.broker.security.TestCallers;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.ClusterImage;
@@ -48,8 +46,10 @@ import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
+import io.grpc.Status;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
+import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.StreamObserver;
 
 import org.junit.jupiter.api.AfterEach;
@@ -65,8 +65,9 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 
-/// Tests how a node forwards a member's `Join` stream to the group coordinator. Two fake
+/// Tests how a node forwards `Join` streams and other requests to the group coordinator. Two fake
 /// coordinators run on in-process gRPC servers, and the test moves leadership between them.
 class ForwardedJoinTest {
 
@@ -80,6 +81,7 @@ class ForwardedJoinTest {
     private final InProcessEndpoint toTwo = new InProcessEndpoint(two);
     private final Semaphore leadershipLookups = new Semaphore(0);
     private volatile Leadership leadership = new Leadership.Leader(1, 4);
+    private volatile Resource denied;
     private GroupCoordinator groups;
     private GroupGrpcHandler service;
     private InProcessEndpoint self;
@@ -88,6 +90,7 @@ class ForwardedJoinTest {
     private static final class Coordinator extends GroupServiceGrpc.GroupServiceImplBase {
 
         final LinkedBlockingQueue<StreamObserver<JoinResponse>> joins = new LinkedBlockingQueue<>();
+        final AtomicInteger deletions = new AtomicInteger();
         final CountDownLatch canceled = new CountDownLatch(1);
 
         @Override
@@ -106,6 +109,14 @@ class ForwardedJoinTest {
                 @Override
                 public void onCompleted() {}
             };
+        }
+
+        /// Loses the connection after it has received the request.
+        @Override
+        public void deleteGroup(
+                DeleteGroupRequest request, StreamObserver<DeleteGroupResponse> responses) {
+            deletions.incrementAndGet();
+            responses.onError(Status.UNAVAILABLE.asException());
         }
 
         StreamObserver<JoinResponse> nextJoin() throws InterruptedException {
@@ -160,39 +171,25 @@ class ForwardedJoinTest {
                         new GroupCoordinatorSettings(1, 1, 1, 1),
                         new GroupMemoryBudget(1 << 20),
                         () -> true);
-        var access = new AccessControl(Authorizer.ALLOW_ALL);
-        Map<Integer, Channel> peers = Map.of(1, toOne.channel, 2, toTwo.channel);
-        var forwarding =
-                new ForwardingResources(
+        var access = new AccessControl((_, action) -> !action.resource().equals(denied));
+        Map<Integer, Channel> channels = Map.of(1, toOne.channel, 2, toTwo.channel);
+        var leaders =
+                new LeaderRouter(
                         SELF,
                         _ -> {
                             leadershipLookups.release();
                             return leadership;
                         },
-                        nodeId -> Optional.ofNullable(peers.get(nodeId)),
-                        timers,
-                        new FetchMemoryLimiter(1 << 20));
-        var context =
-                new GrpcReadDependencies(
-                        new RequestPartitionResolver(SELF, source::image, partitions, access),
-                        new PartitionCountNotifier(source::image, Runnable::run),
-                        forwarding,
-                        TestResources.create(),
-                        new MemoryBudget(1 << 20),
-                        Runnable::run,
-                        timers,
-                        new OpenStreamRegistry());
-        var routes = new GroupRouter(groups, source, forwarding, access);
+                        LeaderRouter.Scheduler.of(timers));
         service =
                 new GroupGrpcHandler(
-                        routes,
-                        new GroupAdminService(
-                                routes,
-                                context.router(),
+                        new GroupService(
+                                new GroupRouter(SELF, groups, source, leaders, access),
                                 null,
-                                new GrpcRemoteGroupClient(forwarding.peers())),
-                        context,
+                                new PeerClient(
+                                        nodeId -> Optional.ofNullable(channels.get(nodeId)))),
                         new UnaryCallExecutor("group", Runnable::run, TestResources.create()),
+                        new OpenStreamRegistry(),
                         null);
         self = new InProcessEndpoint(service);
     }
@@ -269,5 +266,50 @@ class ForwardedJoinTest {
         } finally {
             internal.close();
         }
+    }
+
+    @Test
+    void coordinatorAuthorizesForwardedJoinAgain() {
+        var internal = new InProcessEndpoint(service, true);
+        try {
+            var forwarded =
+                    ClientInterceptors.intercept(
+                            internal.channel, ContextHeader.interceptor(TestCallers.ANONYMOUS));
+            for (var resource : List.of(new Resource.Group("g"), new Resource.Topic("t"))) {
+                denied = resource;
+
+                var member = new TestGroupMember(forwarded, TestGroupMember.of("g", "t").build());
+
+                assertThat(member.awaitError()).isEqualTo(ErrorReason.ACL_DENIED);
+            }
+        } finally {
+            internal.close();
+        }
+    }
+
+    @Test
+    void changeOfSubscriptionIsAuthorized() throws Exception {
+        denied = new Resource.Topic("secret");
+        var member = new TestGroupMember(self.channel, TestGroupMember.of("g", "t").build(), false);
+        one.nextJoin().onNext(assigned());
+        member.awaitPartitions(0);
+
+        member.send(JoinRequest.newBuilder().setJoin(TestGroupMember.of("g", "secret")).build());
+
+        assertThat(member.awaitError()).isEqualTo(ErrorReason.ACL_DENIED);
+        assertThat(one.joins).isEmpty();
+    }
+
+    @Test
+    void deletionThatMayHaveBeenAppliedIsNotSentAgain() {
+        var request = DeleteGroupRequest.newBuilder().setGroup("g").build();
+
+        var failure =
+                catchThrowable(
+                        () -> GroupServiceGrpc.newBlockingStub(self.channel).deleteGroup(request));
+
+        assertThat(ApiErrorMapper.toError(StatusProto.fromThrowable(failure)).reason())
+                .isEqualTo(ErrorReason.CHANGE_OUTCOME_UNKNOWN);
+        assertThat(one.deletions).hasValue(1);
     }
 }

@@ -138,6 +138,10 @@ public final class TestGroupMember implements StreamObserver<JoinResponse> {
                 "a commit result");
     }
 
+    public void send(JoinRequest request) {
+        requests.onNext(request);
+    }
+
     public void leave() {
         requests.onNext(JoinRequest.newBuilder().setLeave(true).build());
         requests.onCompleted();

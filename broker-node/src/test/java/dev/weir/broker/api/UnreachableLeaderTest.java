@@ -31,6 +31,7 @@ import dev.weir.broker.limits.TestResources;
 import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.net.PeerChannels;
 import dev.weir.broker.routing.ForwardingResources;
+import dev.weir.broker.routing.LeaderRouter;
 import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
@@ -165,7 +166,12 @@ class UnreachableLeaderTest {
                 router,
                 forwarding,
                 null,
-                new GroupRouter(groups, source, forwarding, access),
+                new GroupRouter(
+                        SELF,
+                        groups,
+                        source,
+                        new LeaderRouter(SELF, router::leader, LeaderRouter.Scheduler.of(timers)),
+                        access),
                 () -> 0,
                 () -> "");
     }

@@ -43,9 +43,6 @@ class ErrorsDocTest {
                             "requires a controller that fails while the calling node keeps running",
                             ErrorReason.UNAUTHENTICATED,
                             "this version has no authentication",
-                            ErrorReason.ACL_DENIED,
-                            "this version allows everything; AccessControlTest uses a different"
-                                    + " authorizer",
                             ErrorReason.NOT_COORDINATOR,
                             "requires a second node that takes over a group",
                             ErrorReason.GROUP_FULL,

@@ -13,4 +13,9 @@ public interface CoordinatorListener<F> {
     /// Called when this node is not, or is no longer, the coordinator. Requests without a response
     /// may or may not have taken effect. No further calls follow.
     void onNotCoordinator();
+
+    /// Called instead of [#onNotCoordinator] if the submitted event certainly had no effect.
+    default void onNotAccepted() {
+        onNotCoordinator();
+    }
 }

@@ -94,7 +94,7 @@ public final class CoordinatorRuntime<
                     if (shard != null && shard.isActive()) {
                         shard.submit(callId, event, listener);
                     } else {
-                        listener.onNotCoordinator();
+                        listener.onNotAccepted();
                     }
                 });
     }

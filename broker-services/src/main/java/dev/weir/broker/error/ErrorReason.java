@@ -306,9 +306,9 @@ public enum ErrorReason {
             "Retry after the delay in `RetryInfo`."),
     CHANGE_OUTCOME_UNKNOWN(
             Retry.NO,
-            "The controller failed or stopped responding while it processed a change. The change"
-                    + " may or may not have been applied.",
-            "Check the current state of the topic or configuration before retrying."),
+            "The controller or a group coordinator failed or stopped responding while it processed"
+                    + " a change. The change may or may not have been applied.",
+            "Check the current state of the topic, configuration or group before retrying."),
     UNAUTHENTICATED(Retry.NO, "The client is not authenticated.", "Send credentials."),
     ACL_DENIED(
             Retry.NO,

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group;
 
-import static dev.weir.broker.group.GroupCoordinator.OFFSETS_TOPIC;
-
-import dev.weir.broker.coordinator.CoordinatorTopic;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
@@ -11,7 +8,6 @@ import dev.weir.broker.error.MessageSanitizer;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupError;
 import dev.weir.metadata.common.GroupIdValidator;
-import dev.weir.metadata.image.ClusterImage;
 
 /// Validates the fields of consumer group requests and builds the API errors for group operations.
 public final class GroupApiErrors {
@@ -20,6 +16,9 @@ public final class GroupApiErrors {
 
     /// The maximum length of the metadata of a committed offset, in characters.
     public static final int MAX_METADATA_LENGTH = 4_096;
+
+    /// The metadata key that is present if a topic, not the group, caused an `ACL_DENIED` error.
+    public static final String DENIED_RESOURCE = "denied_resource";
 
     private GroupApiErrors() {}
 
@@ -140,18 +139,25 @@ public final class GroupApiErrors {
                         + MessageSanitizer.quote(group));
     }
 
-    /// Returns the `NOT_COORDINATOR` error of a node that does not coordinate the group.
-    ///
-    /// @param image supplies the latest leader epoch of the group's partition, which the error
-    ///   carries so that the requester ignores older metadata
-    public static ApiError notCoordinator(String group, ClusterImage image) {
-        var error = notCoordinator(group);
-        var topic = OFFSETS_TOPIC.find(image);
-        if (topic.isEmpty()) {
-            return error;
-        }
-        int partition = CoordinatorTopic.partitionOf(group, topic.get()).partition();
-        return error.with("epoch", topic.get().partitions().get(partition).leaderEpoch());
+    /// Returns the error for a change that was in progress when the coordinator failed.
+    static ApiError outcomeUnknown(String group) {
+        return ApiError.of(
+                ErrorReason.CHANGE_OUTCOME_UNKNOWN,
+                "the coordinator of group "
+                        + MessageSanitizer.quote(group)
+                        + " failed during the request; check whether it took effect before you"
+                        + " retry");
+    }
+
+    /// Returns the `ACL_DENIED` error for a request or response that involves a topic that the
+    /// caller may not describe. It does not name the topic.
+    static ApiException topicDenied(String group) {
+        return new ApiException(
+                ApiError.of(
+                                ErrorReason.ACL_DENIED,
+                                "the caller is not authorized to DESCRIBE all topics of group "
+                                        + MessageSanitizer.quote(group))
+                        .with(DENIED_RESOURCE, "topic"));
     }
 
     /// Returns the `NOT_COORDINATOR` error for a group with no known coordinator.

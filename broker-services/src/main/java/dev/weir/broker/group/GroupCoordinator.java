@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group;
 
+import dev.weir.broker.coordinator.CoordinatorListener;
 import dev.weir.broker.coordinator.CoordinatorRuntime;
 import dev.weir.broker.coordinator.CoordinatorTopic;
 import dev.weir.broker.coordinator.NodeCoordinatorEnvironment;
@@ -84,7 +85,10 @@ public final class GroupCoordinator implements AutoCloseable {
     /// @param listener receives the effects of this event and of later events with the same call
     ///   id, or is notified that this node is not the coordinator
     public void submit(
-            String group, long callId, GroupEvent event, CoordinatorResponseListener listener) {
+            String group,
+            long callId,
+            GroupEvent event,
+            CoordinatorListener<GroupEffect> listener) {
         runtime.submit(
                 topic -> CoordinatorTopic.partitionOf(group, topic),
                 callId,

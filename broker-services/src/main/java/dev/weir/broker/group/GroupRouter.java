@@ -3,38 +3,55 @@ package dev.weir.broker.group;
 
 import static dev.weir.broker.group.GroupCoordinator.OFFSETS_TOPIC;
 
+import dev.weir.broker.coordinator.CoordinatorListener;
 import dev.weir.broker.coordinator.CoordinatorTopic;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ControllerErrors;
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupError;
+import dev.weir.broker.group.core.GroupEvent;
+import dev.weir.broker.group.core.GroupSnapshot;
+import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.metadata.MetadataSource;
-import dev.weir.broker.routing.ForwardingResources;
+import dev.weir.broker.routing.LeaderRequest;
+import dev.weir.broker.routing.LeaderRequest.Retry;
+import dev.weir.broker.routing.LeaderRouter;
+import dev.weir.broker.routing.RouteTarget;
 import dev.weir.broker.security.AccessControl;
-import dev.weir.common.TopicIdPartition;
+import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandRejection;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.PartitionState;
 
 import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongFunction;
+import java.util.function.Predicate;
 
-/// Maps a group to its `__consumer_offsets` partition, whose leader is the group's coordinator.
-/// Creates the topic when the first group needs it.
+/// Takes requests to a group's coordinator, which is the leader of the group's `__consumer_offsets`
+/// partition. Creates the topic when the first group needs it.
 ///
+/// Thread-safe; never blocks.
+///
+/// @param nodeId the id of this node
 /// @param coordinator this node's coordinator
 /// @param metadata provides the metadata image and access to the controller
-/// @param forwarding the connections to other nodes
-/// @param access authorizes operations on groups
 public record GroupRouter(
+        int nodeId,
         GroupCoordinator coordinator,
         MetadataSource metadata,
-        ForwardingResources forwarding,
+        LeaderRouter leaders,
         AccessControl access) {
-
     private static final Duration CREATION_TIMEOUT = Duration.ofSeconds(5);
 
     /// An attempt can end without a response during a controller failover. The next attempt then
@@ -44,23 +61,15 @@ public record GroupRouter(
     /// Returns the group's partition, creating the offsets topic if necessary.
     ///
     /// @return fails with an [ApiException] if the topic does not exist and cannot be created now
-    public CompletableFuture<TopicIdPartition> partition(String group) {
-        return partition(group, false);
+    public CompletableFuture<RouteTarget> target(String group) {
+        return imageWithTopic(false).thenApply(image -> target(group, image));
     }
 
     /// Returns the partition of a group that must already exist. Never creates the offsets topic.
     ///
     /// @return fails with an [ApiException]: `UNKNOWN_GROUP` if the topic does not exist
-    public CompletableFuture<TopicIdPartition> partitionOfExisting(String group) {
-        return partition(group, true);
-    }
-
-    private CompletableFuture<TopicIdPartition> partition(String group, boolean mustExist) {
-        var image = metadata.image();
-        return OFFSETS_TOPIC.find(image).isPresent()
-                ? CompletableFuture.completedFuture(partition(group, image))
-                : create(image, mustExist, MAX_CREATE_ATTEMPTS)
-                        .thenApply(created -> partition(group, created));
+    public CompletableFuture<RouteTarget> targetOfExisting(String group) {
+        return imageWithTopic(true).thenApply(image -> target(group, image));
     }
 
     /// Returns the ids of the nodes that lead a partition of the offsets topic.
@@ -85,16 +94,124 @@ public record GroupRouter(
         return nodes;
     }
 
-    private static TopicIdPartition partition(String group, ClusterImage image) {
-        var topic =
-                OFFSETS_TOPIC
-                        .find(image)
-                        .orElseThrow(
-                                () ->
-                                        new ApiException(
-                                                GroupApiErrors.of(
-                                                        GroupError.UNKNOWN_GROUP, group)));
-        return CoordinatorTopic.partitionOf(group, topic);
+    /// Validates the group id, and checks that the caller may perform `operation` on the group.
+    ///
+    /// @return a completed future; fails with an [ApiException] if either check does
+    CompletableFuture<Void> authorize(RequestContext caller, Operation operation, String group) {
+        return CompletableFuture.runAsync(
+                () -> {
+                    GroupApiErrors.requireName(group);
+                    access.requireGroup(caller, operation, group);
+                },
+                Runnable::run);
+    }
+
+    /// Returns the caller's permission to describe topics, by name.
+    Predicate<String> mayDescribe(RequestContext caller) {
+        return new TopicPermission(access, caller);
+    }
+
+    /// Executes a request at the coordinator, on this node or another; see [LeaderRouter#call].
+    <A> CompletableFuture<A> call(
+            RequestContext caller,
+            CompletableFuture<RouteTarget> target,
+            Retry retry,
+            LeaderRequest<A> request) {
+        var bounded = caller.withTimeout(leaders.scheduler().nowMs(), ApiLimits.ACK_TIMEOUT_MS);
+        return target.thenCompose(found -> leaders.call(bounded, found, retry, request));
+    }
+
+    /// Submits a request to this node's coordinator.
+    ///
+    /// @param event creates the event from the call id
+    /// @return completes on the coordinator thread; fails with an [ApiException]: the coordinator's
+    ///   rejection, or `NOT_COORDINATOR`
+    CompletableFuture<GroupEffect> submit(String group, LongFunction<GroupEvent> event) {
+        return submit(group, coordinator.nextCallId(), Retry.ALWAYS, event);
+    }
+
+    /// @param retry with `IF_NOT_APPLIED`, the request fails with `CHANGE_OUTCOME_UNKNOWN` if the
+    ///   coordinator changes after it has accepted the request
+    CompletableFuture<GroupEffect> submit(
+            String group, long callId, Retry retry, LongFunction<GroupEvent> event) {
+        var result = new CompletableFuture<GroupEffect>();
+        coordinator.submit(
+                group,
+                callId,
+                event.apply(callId),
+                new CoordinatorListener<>() {
+                    @Override
+                    public void onEffect(GroupEffect effect) {
+                        if (effect instanceof GroupEffect.StatusResponse(_, var error)
+                                && error.isPresent()) {
+                            fail(GroupApiErrors.of(error.get(), group));
+                        } else {
+                            result.complete(effect);
+                        }
+                    }
+
+                    @Override
+                    public void onNotCoordinator() {
+                        fail(
+                                retry == Retry.ALWAYS
+                                        ? notCoordinator(group)
+                                        : GroupApiErrors.outcomeUnknown(group));
+                    }
+
+                    @Override
+                    public void onNotAccepted() {
+                        fail(notCoordinator(group));
+                    }
+
+                    private void fail(ApiError error) {
+                        result.completeExceptionally(new ApiException(error));
+                    }
+                });
+        return result;
+    }
+
+    /// Returns the snapshot of a group that this node coordinates. The caller must authorize the
+    /// request and filter the result.
+    ///
+    /// @return completes on the coordinator thread; fails with `UNKNOWN_GROUP` or `NOT_COORDINATOR`
+    public CompletableFuture<GroupSnapshot> snapshot(String group) {
+        return submit(group, GroupEvent.DescribeGroup::new)
+                .thenApply(effect -> ((GroupEffect.DescribeResponse) effect).group());
+    }
+
+    /// Returns the `NOT_COORDINATOR` error of this node. It carries the latest leader epoch of the
+    /// group's partition, so that the requester ignores older metadata.
+    ApiError notCoordinator(String group) {
+        var error = GroupApiErrors.notCoordinator(group);
+        return state(group).map(state -> error.with("epoch", state.leaderEpoch())).orElse(error);
+    }
+
+    /// Returns the state of the group's partition, or empty if the offsets topic does not exist.
+    Optional<PartitionState> state(String group) {
+        return OFFSETS_TOPIC
+                .find(metadata.image())
+                .map(
+                        topic ->
+                                topic.partitions()
+                                        .get(
+                                                CoordinatorTopic.partitionOf(group, topic)
+                                                        .partition()));
+    }
+
+    private static RouteTarget target(String group, ClusterImage image) {
+        var topic = OFFSETS_TOPIC.find(image).orElse(null);
+        if (topic == null) {
+            throw new ApiException(GroupApiErrors.of(GroupError.UNKNOWN_GROUP, group));
+        }
+        int partition = CoordinatorTopic.partitionOf(group, topic).partition();
+        return RouteTarget.of(ResolvedTopic.of(topic), partition, OptionalInt.empty());
+    }
+
+    private CompletableFuture<ClusterImage> imageWithTopic(boolean validateOnly) {
+        var image = metadata.image();
+        return OFFSETS_TOPIC.find(image).isPresent()
+                ? CompletableFuture.completedFuture(image)
+                : create(image, validateOnly, MAX_CREATE_ATTEMPTS);
     }
 
     /// @param validateOnly whether only to check with the controller if the topic exists, since
@@ -133,5 +250,28 @@ public record GroupRouter(
                         + ": "
                         + ControllerErrors.ofIdempotent(outcome).message()
                         + "; retry");
+    }
+
+    /// Equal for callers that the authorizer cannot tell apart, so that a member that reconnects
+    /// does not cause a new target assignment.
+    private record TopicPermission(AccessControl access, RequestContext caller)
+            implements Predicate<String> {
+        @Override
+        public boolean test(String topic) {
+            return access.mayDescribeTopic(caller, topic);
+        }
+
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof TopicPermission(_, var that)
+                    && caller.principal().equals(that.principal())
+                    && caller.protocol().equals(that.protocol())
+                    && Objects.equals(caller.address().getAddress(), that.address().getAddress());
+        }
+
+        @Override
+        public int hashCode() {
+            return caller.principal().hashCode();
+        }
     }
 }

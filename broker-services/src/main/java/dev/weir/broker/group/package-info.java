@@ -4,11 +4,9 @@
 /// `__consumer_offsets`, and each node coordinates the groups in the partitions that it leads.
 ///
 /// [dev.weir.broker.group.GroupCoordinator] runs the state machines in `core` on the coordinator
-/// runtime, which performs the I/O. It must not depend on client streams, which supply a
-/// [dev.weir.broker.group.CoordinatorResponseListener] instead.
-/// [dev.weir.broker.group.GroupMembershipService] handles the requests of members.
-/// [dev.weir.broker.group.GroupAdminService] handles administrative requests and routes them to the
-/// coordinating node.
+/// runtime, which performs the I/O. It must not depend on client streams, which supply a listener
+/// instead. [dev.weir.broker.group.GroupService] and [dev.weir.broker.group.GroupOffsetService]
+/// authorize requests, and [dev.weir.broker.group.GroupRouter] takes them to the coordinator.
 @NullMarked
 package dev.weir.broker.group;
 

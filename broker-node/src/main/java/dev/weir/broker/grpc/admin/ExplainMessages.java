@@ -22,7 +22,7 @@ import dev.weir.broker.explain.core.PartitionFacts;
 import dev.weir.broker.explain.core.PartitionFindings;
 import dev.weir.broker.explain.core.RecordFindings;
 import dev.weir.broker.group.GroupDetails;
-import dev.weir.broker.grpc.group.GroupDescriptionMessages;
+import dev.weir.broker.group.wire.GroupDescriptionMessages;
 import dev.weir.broker.health.core.ClusterHealth;
 import dev.weir.broker.health.core.QuorumHealth;
 import dev.weir.common.TopicIdPartition;

@@ -14,10 +14,10 @@ import dev.weir.broker.error.Failures;
 import dev.weir.broker.explain.core.EffectiveSetting;
 import dev.weir.broker.explain.core.GroupFacts;
 import dev.weir.broker.explain.core.GroupFindings;
-import dev.weir.broker.group.CoordinatorClient;
-import dev.weir.broker.group.core.GroupEvent;
+import dev.weir.broker.group.GroupApiErrors;
 import dev.weir.broker.group.core.GroupSnapshot;
-import dev.weir.broker.grpc.group.GroupMembershipMessages;
+import dev.weir.broker.net.PeerClient;
+import dev.weir.broker.routing.LeaderRequest;
 import dev.weir.broker.routing.OffsetLookupService;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
@@ -37,36 +37,48 @@ final class GroupExplainer {
 
     private final ExplainDependencies context;
     private final ExplainMessages messages;
-    private final CoordinatorClient calls;
+    private final PeerClient peers;
     private final OffsetLookupService bounds;
 
     GroupExplainer(ExplainDependencies context, ExplainMessages messages) {
         this.context = context;
         this.messages = messages;
-        this.calls = new CoordinatorClient(context.groups(), context.router().partitions());
+        this.peers = new PeerClient(context.forwarding().peers());
         this.bounds = context.offsets();
     }
 
     CompletionStage<ExplainGroupResponse> explain(
             ExplainGroupRequest request, RequestContext caller) {
-        var group = GroupMembershipMessages.requireGroupName(request.getGroup());
+        var group = request.getGroup();
+        GroupApiErrors.requireName(group);
         context.groups().access().requireGroup(caller, Operation.DESCRIBE, group);
         if (OFFSETS_TOPIC.find(image()).isEmpty()) {
             // Without the offsets topic, no group exists.
             return CompletableFuture.completedStage(explainUnknownGroup(group));
         }
         long waitMs = caller.timeoutMs(StreamTimer.nowMs(), ExplainGrpcHandler.LEADER_TIMEOUT_MS);
+        var bounded = caller.withDeadline(StreamTimer.nowMs() + waitMs);
+        var groups = context.groups();
+        var explain =
+                LeaderRequest.of(
+                        () -> groups.snapshot(group).thenCompose(found -> evaluate(found, caller)),
+                        (nodeId, forwarded) ->
+                                peers.call(
+                                        nodeId,
+                                        forwarded,
+                                        ExplainServiceGrpc.getExplainGroupMethod(),
+                                        request,
+                                        response -> response));
         var result =
-                calls.callExisting(
-                        caller,
-                        new CoordinatorClient.Request<>(
-                                group,
-                                GroupEvent.DescribeGroup::new,
-                                effect -> evaluate(CoordinatorClient.snapshotOf(effect), caller),
-                                (node, observer) ->
-                                        ExplainServiceGrpc.newStub(node)
-                                                .explainGroup(request, observer)),
-                        waitMs);
+                groups.targetOfExisting(group)
+                        .thenCompose(
+                                target ->
+                                        groups.leaders()
+                                                .call(
+                                                        bounded,
+                                                        target,
+                                                        LeaderRequest.Retry.ALWAYS,
+                                                        explain));
         return caller.isForwarded()
                 ? result
                 : result.toCompletableFuture()

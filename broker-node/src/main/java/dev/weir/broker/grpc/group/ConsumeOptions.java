@@ -4,6 +4,8 @@ package dev.weir.broker.grpc.group;
 import dev.weir.api.v1.ConsumeStart;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
+import dev.weir.broker.group.GroupApiErrors;
+import dev.weir.broker.group.wire.GroupMembershipMessages;
 import dev.weir.client.Assignor;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.ReaderConfig;
@@ -33,8 +35,9 @@ record ConsumeOptions(ConsumerConfig config, int maxRecords, int maxDeliveries) 
     static ConsumeOptions of(ConsumeStart start) {
         var requested = start.getSubscription();
         GroupMembershipMessages.subscription(requested);
+        GroupApiErrors.requireName(start.getGroup());
         var config =
-                ConsumerConfig.builder(GroupMembershipMessages.requireGroupName(start.getGroup()))
+                ConsumerConfig.builder(start.getGroup())
                         .topics(requested.getTopicsList().toArray(String[]::new))
                         .autoOffsetReset(position(start))
                         .manualCommit()

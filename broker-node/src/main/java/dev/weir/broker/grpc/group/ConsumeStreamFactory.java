@@ -6,10 +6,11 @@ import dev.weir.api.v1.ConsumeResponse;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.grpc.GrpcReadDependencies;
 import dev.weir.broker.grpc.InProcessGrpcServer;
 import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.MemoryBudget;
+import dev.weir.broker.limits.OpenStreamRegistry;
+import dev.weir.broker.limits.RequestResources;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.client.WeirClient;
@@ -25,12 +26,12 @@ import org.jspecify.annotations.Nullable;
 /// @param inProcessServer the server through which the streams fetch and commit
 /// @param memory the read-ahead budget of all streams together
 /// @param largeBatches limits the batches that are larger than a stream's credit
-/// @param context provides the registry of open streams and the metrics
 public record ConsumeStreamFactory(
         InProcessGrpcServer inProcessServer,
         MemoryBudget memory,
         FetchMemoryLimiter largeBatches,
-        GrpcReadDependencies context) {
+        RequestResources resources,
+        OpenStreamRegistry streams) {
 
     StreamObserver<ConsumeRequest> open(
             ServerCallStreamObserver<ConsumeResponse> call, RequestContext caller) {
@@ -109,8 +110,8 @@ public record ConsumeStreamFactory(
                             "the node has no memory for another Consume stream; connect to another"
                                     + " node"));
         }
-        context.streams().add(stream);
-        context.meters(caller).streams("group", 1);
+        streams.add(stream);
+        resources.meters(caller).streams("group", 1);
         var _ =
                 Thread.ofVirtual()
                         .name("weir-consume")
@@ -119,8 +120,8 @@ public record ConsumeStreamFactory(
                                     try {
                                         stream.run();
                                     } finally {
-                                        context.meters(caller).streams("group", -1);
-                                        context.streams().remove(stream);
+                                        resources.meters(caller).streams("group", -1);
+                                        streams.remove(stream);
                                         memory.release(ConsumeOptions.CREDIT_BYTES);
                                     }
                                 });
@@ -133,10 +134,10 @@ public record ConsumeStreamFactory(
 
     /// Counts corrupt batches that were skipped.
     void recordSkipped(RequestContext caller, long batches) {
-        context.meters(caller).skipped(batches);
+        resources.meters(caller).skipped(batches);
     }
 
     void recordRejection(RequestContext caller, ApiError error) {
-        context.meters(caller).rejected("group", error.reason().name());
+        resources.meters(caller).rejected("group", error.reason().name());
     }
 }

@@ -14,12 +14,14 @@ import dev.weir.api.v1.JoinRequest;
 import dev.weir.api.v1.JoinResponse;
 import dev.weir.api.v1.ListGroupsRequest;
 import dev.weir.api.v1.ListGroupsResponse;
-import dev.weir.api.v1.TopicRef;
-import dev.weir.broker.group.GroupAdminService;
-import dev.weir.broker.group.GroupRouter;
+import dev.weir.api.v1.PartitionRef;
+import dev.weir.broker.group.GroupService;
+import dev.weir.broker.group.core.GroupSummary;
+import dev.weir.broker.group.wire.GroupDescriptionMessages;
+import dev.weir.broker.group.wire.GroupMembershipMessages;
 import dev.weir.broker.grpc.CallerInterceptor;
-import dev.weir.broker.grpc.GrpcReadDependencies;
 import dev.weir.broker.grpc.UnaryCallExecutor;
+import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedPartition;
@@ -27,33 +29,28 @@ import dev.weir.broker.security.RequestedPartition;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/// Implements the `weir.v1.GroupService` gRPC API. Routes members' streams and group admin requests
-/// to the group's coordinator, and serves `Consume` streams.
+/// Implements the `weir.v1.GroupService` gRPC API.
 public final class GroupGrpcHandler extends GroupServiceGrpc.GroupServiceImplBase {
-
-    private final GroupRouter routes;
-    private final GrpcReadDependencies context;
+    private final GroupService groups;
     private final UnaryCallExecutor unary;
-    private final GroupAdminService admin;
+    private final OpenStreamRegistry streams;
     private final ConsumeStreamFactory consumeStreams;
 
     /// Creates the handler.
     ///
-    /// @param consumeStreams serves `Consume`; null on the internal listener, which does not offer
-    ///   it
+    /// @param consumeStreams serves `Consume`, which is not offered to other nodes
     public GroupGrpcHandler(
-            GroupRouter routes,
-            GroupAdminService admin,
-            GrpcReadDependencies context,
+            GroupService groups,
             UnaryCallExecutor unary,
+            OpenStreamRegistry streams,
             ConsumeStreamFactory consumeStreams) {
-        this.consumeStreams = consumeStreams;
-        this.routes = routes;
-        this.context = context;
+        this.groups = groups;
         this.unary = unary;
-        this.admin = admin;
+        this.streams = streams;
+        this.consumeStreams = consumeStreams;
     }
 
     @Override
@@ -70,16 +67,7 @@ public final class GroupGrpcHandler extends GroupServiceGrpc.GroupServiceImplBas
     public StreamObserver<JoinRequest> join(StreamObserver<JoinResponse> responseObserver) {
         var call = (ServerCallStreamObserver<JoinResponse>) responseObserver;
         var caller = CallerInterceptor.caller();
-        if (caller.isForwarded()) {
-            // No flow control is needed here: the proxy at the other end forwards requests only
-            // while its member reads the responses.
-            call.setOnCancelHandler(() -> {});
-            return new GroupMemberStream(
-                    routes.coordinator(), routes.metadata()::image, responseObserver);
-        }
-        var relay = new JoinStreamProxy(routes, context, caller, call);
-        relay.start();
-        return relay;
+        return new JoinStream(call, caller, groups, streams, unary.resources().meters(caller));
     }
 
     @Override
@@ -90,28 +78,15 @@ public final class GroupGrpcHandler extends GroupServiceGrpc.GroupServiceImplBas
 
     private CompletionStage<CommitOffsetsResponse> commit(
             CommitOffsetsRequest request, RequestContext caller) {
-        long nowMs = System.currentTimeMillis();
-        return admin.setOffsets(
-                        request.getGroup(),
-                        request.getOffsetsList().stream()
-                                .map(
-                                        offset ->
-                                                new GroupAdminService.OffsetToSet(
-                                                        partition(
-                                                                offset.getTopic(),
-                                                                offset.getPartition()),
-                                                        GroupMembershipMessages.offset(
-                                                                offset, nowMs)))
-                                .toList(),
-                        request.getRemovedList().stream()
-                                .map(each -> partition(each.getTopic(), each.getPartition()))
-                                .toList(),
-                        caller)
+        var offsets = GroupMembershipMessages.offsets(request.getOffsetsList());
+        var removed = request.getRemovedList().stream().map(GroupGrpcHandler::partition).toList();
+        return groups.offsets()
+                .alter(request.getGroup(), offsets, removed, caller)
                 .thenApply(_ -> CommitOffsetsResponse.getDefaultInstance());
     }
 
-    private static RequestedPartition partition(TopicRef topic, int number) {
-        return new RequestedPartition(TopicRefs.key(topic), number);
+    private static RequestedPartition partition(PartitionRef ref) {
+        return new RequestedPartition(TopicRefs.key(ref.getTopic()), ref.getPartition());
     }
 
     @Override
@@ -120,7 +95,7 @@ public final class GroupGrpcHandler extends GroupServiceGrpc.GroupServiceImplBas
         unary.execute(
                 responseObserver,
                 caller ->
-                        admin.delete(request.getGroup(), caller)
+                        groups.delete(request.getGroup(), caller)
                                 .thenApply(_ -> DeleteGroupResponse.getDefaultInstance()));
     }
 
@@ -130,7 +105,7 @@ public final class GroupGrpcHandler extends GroupServiceGrpc.GroupServiceImplBas
         unary.execute(
                 responseObserver,
                 caller ->
-                        admin.describe(request.getGroup(), caller)
+                        groups.describe(request.getGroup(), caller)
                                 .thenApply(GroupDescriptionMessages::toResponse));
     }
 
@@ -139,17 +114,12 @@ public final class GroupGrpcHandler extends GroupServiceGrpc.GroupServiceImplBas
             ListGroupsRequest request, StreamObserver<ListGroupsResponse> responseObserver) {
         unary.execute(
                 responseObserver,
-                caller ->
-                        admin.list(caller)
-                                .thenApply(
-                                        groups ->
-                                                ListGroupsResponse.newBuilder()
-                                                        .addAllGroups(
-                                                                groups.stream()
-                                                                        .map(
-                                                                                GroupDescriptionMessages
-                                                                                        ::listing)
-                                                                        .toList())
-                                                        .build()));
+                caller -> groups.list(caller).thenApply(GroupGrpcHandler::listing));
+    }
+
+    private static ListGroupsResponse listing(List<GroupSummary> groups) {
+        var response = ListGroupsResponse.newBuilder();
+        groups.forEach(group -> response.addGroups(GroupDescriptionMessages.listing(group)));
+        return response.build();
     }
 }

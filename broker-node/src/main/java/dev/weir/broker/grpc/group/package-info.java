@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The gRPC handlers of `GroupService`. [GroupGrpcHandler] is the entry point. [JoinStreamProxy]
-/// relays a member's stream to the coordinator's node, where [GroupMemberStream] handles it.
-/// [ConsumeStream] runs a consumer on the node for clients that have only generated gRPC stubs.
+/// The gRPC handlers of `GroupService`. [GroupGrpcHandler] is the entry point. [JoinStream]
+/// translates the messages of a group member. [ConsumeStream] runs a consumer on the node for
+/// clients that have only generated gRPC stubs.
 ///
 /// These classes own only per-stream state; the coordinator owns the group's state.
 @NullMarked

@@ -8,7 +8,7 @@ import dev.weir.api.internal.v1.ReportResponse;
 import dev.weir.api.v1.DirectoryDescription;
 import dev.weir.api.v1.TrafficSample;
 import dev.weir.broker.group.core.CommittedOffset;
-import dev.weir.broker.grpc.group.GroupDescriptionMessages;
+import dev.weir.broker.group.wire.GroupDescriptionMessages;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.status.core.GroupLag.RecordPosition;
 import dev.weir.broker.status.core.NodeReport;

@@ -2,12 +2,9 @@
 package dev.weir.broker.kafka.admin;
 
 import dev.weir.broker.catalog.MetadataView;
-import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Authorizer.Resource;
-import dev.weir.broker.security.RequestContext;
 
-import java.util.List;
 import java.util.Set;
 
 /// Computes the `authorized_operations` bit sets in Kafka responses, which list the ACL operations
@@ -48,31 +45,8 @@ public final class AuthorizedOperations {
     }
 
     /// Returns the operations that the caller may perform on a group (KIP-430).
-    public static int ofGroup(AccessControl access, RequestContext caller, String group) {
-        return bits(
-                        access,
-                        caller,
-                        new Resource.Group(group),
-                        List.of(
-                                Operation.READ,
-                                Operation.DELETE,
-                                Operation.ALTER,
-                                Operation.DESCRIBE))
-                & ~(1 << ALTER);
-    }
-
-    private static int bits(
-            AccessControl access,
-            RequestContext caller,
-            Resource resource,
-            List<Operation> possible) {
-        int bits = 0;
-        for (var operation : possible) {
-            if (access.allows(caller, operation, resource)) {
-                bits |= bits(operation, resource instanceof Resource.Cluster);
-            }
-        }
-        return bits;
+    public static int ofGroup(Set<Operation> allowed) {
+        return bits(allowed, false) & ~(1 << WRITE | 1 << CREATE | 1 << ALTER);
     }
 
     private static int bits(Operation operation, boolean isCluster) {

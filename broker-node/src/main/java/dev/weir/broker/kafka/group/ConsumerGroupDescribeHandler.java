@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.group;
 
-import dev.weir.broker.group.LocalGroupService;
+import dev.weir.broker.group.GroupService;
 import dev.weir.broker.group.core.AssignmentStrategy;
 import dev.weir.broker.group.core.GroupSnapshot;
+import dev.weir.broker.group.core.VisibleGroup;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
-import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.kafka.admin.AuthorizedOperations;
-import dev.weir.broker.security.AccessControl;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.image.ClusterImage;
 
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
@@ -21,29 +19,18 @@ import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.Member;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.TopicPartitions;
 import org.apache.kafka.common.protocol.Errors;
 
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 
 /// Handles `ConsumerGroupDescribe`: describes groups that use the consumer protocol (KIP-848), in
 /// which the coordinator assigns partitions.
-public final class ConsumerGroupDescribeHandler
+record ConsumerGroupDescribeHandler(GroupService groups)
         implements KafkaApiHandler<ConsumerGroupDescribeRequestData> {
 
     private static final byte CONSUMER = 1;
-
-    private final LocalGroupService groups;
-    private final AccessControl access;
-    private final KafkaClusterView node;
-
-    public ConsumerGroupDescribeHandler(
-            LocalGroupService groups, AccessControl access, KafkaClusterView node) {
-        this.access = access;
-        this.groups = groups;
-        this.node = node;
-    }
 
     @Override
     public void handle(ConsumerGroupDescribeRequestData request, KafkaCall call) {
@@ -52,7 +39,7 @@ public final class ConsumerGroupDescribeHandler
                                 call,
                                 request.groupIds(),
                                 name ->
-                                        groups.describe(name, call.caller())
+                                        groups.describeLocal(name, call.caller())
                                                 .thenApply(group -> describe(group, request, call)),
                                 ConsumerGroupDescribeHandler::errorResult)
                         .thenAccept(
@@ -70,9 +57,14 @@ public final class ConsumerGroupDescribeHandler
     }
 
     private DescribedGroup describe(
-            GroupSnapshot group, ConsumerGroupDescribeRequestData request, KafkaCall call) {
+            VisibleGroup visible, ConsumerGroupDescribeRequestData request, KafkaCall call) {
+        var group = visible.group();
         if (!group.isConsumerProtocol()) {
             return errorResult(group.name(), Errors.GROUP_ID_NOT_FOUND);
+        }
+        if (visible.hasHiddenAssignment()) {
+            // As in Kafka (KAFKA-18813).
+            return errorResult(group.name(), Errors.TOPIC_AUTHORIZATION_FAILED);
         }
         int epoch =
                 group.members().stream()
@@ -83,7 +75,8 @@ public final class ConsumerGroupDescribeHandler
         var described = new DescribedGroup();
         if (request.includeAuthorizedOperations()) {
             described.setAuthorizedOperations(
-                    AuthorizedOperations.ofGroup(access, call.caller(), group.name()));
+                    AuthorizedOperations.ofGroup(
+                            groups.authorizedOperations(group.name(), call.caller())));
         }
         return described
                 .setGroupId(group.name())
@@ -93,11 +86,11 @@ public final class ConsumerGroupDescribeHandler
                 .setAssignorName(group.assignor() == AssignmentStrategy.RANGE ? "range" : "uniform")
                 .setMembers(
                         group.members().stream()
-                                .map(member -> member(member, node.image()))
+                                .map(member -> member(member, visible.topicNames()))
                                 .toList());
     }
 
-    private static Member member(GroupSnapshot.Member snapshot, ClusterImage image) {
+    private static Member member(GroupSnapshot.Member snapshot, Map<UUID, String> names) {
         var member = snapshot.state();
         var subscription = member.subscription();
         return new Member()
@@ -112,34 +105,22 @@ public final class ConsumerGroupDescribeHandler
                 .setClientHost(member.client().host())
                 .setSubscribedTopicNames(List.copyOf(subscription.topics()))
                 .setSubscribedTopicRegex(subscription.pattern())
-                .setAssignment(assignment(member.ownership().keySet(), image))
-                .setTargetAssignment(assignment(snapshot.target(), image))
+                .setAssignment(assignment(member.ownership().keySet(), names))
+                .setTargetAssignment(assignment(snapshot.target(), names))
                 .setMemberType(CONSUMER);
     }
 
-    private static Assignment assignment(Set<TopicIdPartition> owned, ClusterImage image) {
-        var byTopic = new TreeMap<UUID, List<Integer>>();
+    private static Assignment assignment(Set<TopicIdPartition> owned, Map<UUID, String> names) {
+        var byTopic = new TreeMap<UUID, TopicPartitions>();
         for (var partition : owned) {
-            byTopic.computeIfAbsent(partition.topicId(), _ -> new ArrayList<>())
-                    .add(partition.partition());
+            var name = names.get(partition.topicId());
+            if (name != null) {
+                var topic =
+                        byTopic.computeIfAbsent(partition.topicId(), _ -> new TopicPartitions());
+                topic.setTopicId(KafkaUuids.toKafka(partition.topicId())).setTopicName(name);
+                topic.partitions().add(partition.partition());
+            }
         }
-        var assignment = new Assignment();
-        byTopic.forEach(
-                (topicId, partitions) ->
-                        image.topics()
-                                .topic(topicId)
-                                .ifPresent(
-                                        topic ->
-                                                assignment
-                                                        .topicPartitions()
-                                                        .add(
-                                                                new TopicPartitions()
-                                                                        .setTopicId(
-                                                                                KafkaUuids.toKafka(
-                                                                                        topicId))
-                                                                        .setTopicName(topic.name())
-                                                                        .setPartitions(
-                                                                                partitions))));
-        return assignment;
+        return new Assignment().setTopicPartitions(List.copyOf(byTopic.values()));
     }
 }

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.group;
 
+import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.group.GroupMembershipService;
+import dev.weir.broker.error.Failures;
+import dev.weir.broker.group.GroupApiErrors;
+import dev.weir.broker.group.GroupService;
 import dev.weir.broker.group.core.AssignmentStrategy;
 import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupEvent;
@@ -33,7 +36,7 @@ import java.util.concurrent.CompletableFuture;
 
 /// Handles `ConsumerGroupHeartbeat` (KIP-848), with which a consumer joins or leaves a group,
 /// reports its subscription and owned partitions, and receives its assignment.
-public final class ConsumerGroupHeartbeatHandler
+record ConsumerGroupHeartbeatHandler(GroupService groups)
         implements KafkaApiHandler<ConsumerGroupHeartbeatRequestData> {
 
     /// The member epoch with which a static member leaves temporarily. An epoch of -1 leaves
@@ -44,12 +47,6 @@ public final class ConsumerGroupHeartbeatHandler
 
     /// The longest heartbeat interval of a member that is waiting for partitions.
     private static final int RECONCILING_INTERVAL_MS = 500;
-
-    private final GroupMembershipService groups;
-
-    public ConsumerGroupHeartbeatHandler(GroupMembershipService groups) {
-        this.groups = groups;
-    }
 
     @Override
     public void handle(ConsumerGroupHeartbeatRequestData request, KafkaCall call) {
@@ -124,6 +121,10 @@ public final class ConsumerGroupHeartbeatHandler
         if (GroupErrorMapper.hasReason(failure, ErrorReason.MEMBER_MOVED)) {
             return Errors.FENCED_INSTANCE_ID;
         }
+        if (Failures.unwrap(failure) instanceof ApiException rejection
+                && rejection.error().metadata().containsKey(GroupApiErrors.DENIED_RESOURCE)) {
+            return Errors.TOPIC_AUTHORIZATION_FAILED;
+        }
         var error = GroupErrorMapper.of(failure);
         // The group has members that use another protocol.
         return error == Errors.NON_EMPTY_GROUP ? Errors.GROUP_ID_NOT_FOUND : error;
@@ -131,14 +132,12 @@ public final class ConsumerGroupHeartbeatHandler
 
     private CompletableFuture<ConsumerGroupHeartbeatResponseData> leave(
             ConsumerGroupHeartbeatRequestData request, KafkaCall call) {
-        return MultiGroupRequests.execute(
-                        () ->
-                                groups.leave(
-                                        request.groupId(),
-                                        request.memberId(),
-                                        GroupMemberFields.orEmpty(request.instanceId()),
-                                        request.memberEpoch() == STATIC_LEAVE_EPOCH,
-                                        call.caller()))
+        return groups.leave(
+                        request.groupId(),
+                        request.memberId(),
+                        GroupMemberFields.orEmpty(request.instanceId()),
+                        request.memberEpoch() == STATIC_LEAVE_EPOCH,
+                        call.caller())
                 .thenApply(
                         _ ->
                                 new ConsumerGroupHeartbeatResponseData()
@@ -158,22 +157,20 @@ public final class ConsumerGroupHeartbeatHandler
                 request.rebalanceTimeoutMs() > 0
                         ? request.rebalanceTimeoutMs()
                         : DEFAULT_REBALANCE_TIMEOUT_MS;
-        return MultiGroupRequests.execute(
-                        () ->
-                                groups.heartbeat(
-                                        request.groupId(),
-                                        id ->
-                                                new GroupEvent.Heartbeat(
-                                                        id,
-                                                        memberId,
-                                                        request.memberEpoch(),
-                                                        GroupMemberFields.orEmpty(
-                                                                request.instanceId()),
-                                                        client,
-                                                        changes,
-                                                        rebalanceTimeoutMs,
-                                                        owned(request)),
-                                        call.caller()))
+        return groups.heartbeat(
+                        request.groupId(),
+                        (id, mayDescribe) ->
+                                new GroupEvent.Heartbeat(
+                                        id,
+                                        memberId,
+                                        request.memberEpoch(),
+                                        GroupMemberFields.orEmpty(request.instanceId()),
+                                        client,
+                                        changes,
+                                        rebalanceTimeoutMs,
+                                        owned(request),
+                                        mayDescribe),
+                        call.caller())
                 .thenApply(
                         result ->
                                 result.map(ConsumerGroupHeartbeatHandler::response)

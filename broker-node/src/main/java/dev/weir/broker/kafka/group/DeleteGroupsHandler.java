@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.group;
 
-import dev.weir.broker.group.LocalGroupService;
+import dev.weir.broker.group.GroupService;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 
@@ -12,13 +12,8 @@ import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupRe
 import java.util.LinkedHashSet;
 
 /// Handles `DeleteGroups`: deletes groups that have no members.
-public final class DeleteGroupsHandler implements KafkaApiHandler<DeleteGroupsRequestData> {
-
-    private final LocalGroupService groups;
-
-    public DeleteGroupsHandler(LocalGroupService groups) {
-        this.groups = groups;
-    }
+record DeleteGroupsHandler(GroupService groups)
+        implements KafkaApiHandler<DeleteGroupsRequestData> {
 
     @Override
     public void handle(DeleteGroupsRequestData request, KafkaCall call) {
@@ -27,7 +22,7 @@ public final class DeleteGroupsHandler implements KafkaApiHandler<DeleteGroupsRe
                                 call,
                                 new LinkedHashSet<>(request.groupsNames()),
                                 name ->
-                                        groups.delete(name, call.caller())
+                                        groups.deleteLocal(name, call.caller())
                                                 .thenApply(
                                                         _ ->
                                                                 new DeletableGroupResult()

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.group;
 
-import dev.weir.broker.group.LocalGroupService;
+import dev.weir.broker.group.GroupService;
 import dev.weir.broker.group.classic.core.ClassicGroupState;
 import dev.weir.broker.group.classic.core.ClassicMember;
 import dev.weir.broker.group.core.GroupSnapshot;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.admin.AuthorizedOperations;
-import dev.weir.broker.security.AccessControl;
 
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
@@ -19,20 +18,14 @@ import org.apache.kafka.common.protocol.Errors;
 import java.util.List;
 
 /// Handles `DescribeGroups`: describes classic groups, including groups that have committed offsets
-/// but never had members.
-public final class DescribeGroupsHandler implements KafkaApiHandler<DescribeGroupsRequestData> {
+/// but never had members. Unlike Kafka, it omits the metadata and assignment of a member if they
+/// name a topic that the caller may not describe.
+record DescribeGroupsHandler(GroupService groups)
+        implements KafkaApiHandler<DescribeGroupsRequestData> {
 
     /// The first version that reports `GROUP_ID_NOT_FOUND`. Older versions report an unknown group
     /// as `Dead`, without an error.
     private static final int FIRST_WITH_GROUP_NOT_FOUND = 6;
-
-    private final LocalGroupService groups;
-    private final AccessControl access;
-
-    public DescribeGroupsHandler(LocalGroupService groups, AccessControl access) {
-        this.access = access;
-        this.groups = groups;
-    }
 
     @Override
     public void handle(DescribeGroupsRequestData request, KafkaCall call) {
@@ -41,8 +34,8 @@ public final class DescribeGroupsHandler implements KafkaApiHandler<DescribeGrou
                                 call,
                                 request.groups(),
                                 name ->
-                                        groups.describe(name, call.caller())
-                                                .thenApply(group -> describe(group, call)),
+                                        groups.describeLocal(name, call.caller())
+                                                .thenApply(found -> describe(found.group(), call)),
                                 (name, error) -> errorResult(name, error, call))
                         .thenApply(described -> withOperations(described, request, call))
                         .thenAccept(
@@ -57,7 +50,8 @@ public final class DescribeGroupsHandler implements KafkaApiHandler<DescribeGrou
         for (var group : described) {
             if (request.includeAuthorizedOperations() && group.errorCode() == Errors.NONE.code()) {
                 group.setAuthorizedOperations(
-                        AuthorizedOperations.ofGroup(access, call.caller(), group.groupId()));
+                        AuthorizedOperations.ofGroup(
+                                groups.authorizedOperations(group.groupId(), call.caller())));
             }
         }
         return described;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.group;
 
-import dev.weir.broker.group.GroupMembershipService;
+import dev.weir.broker.group.GroupService;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
@@ -16,19 +16,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /// Handles `FindCoordinator`: returns the broker that coordinates a group.
-public final class FindCoordinatorHandler implements KafkaApiHandler<FindCoordinatorRequestData> {
+record FindCoordinatorHandler(GroupService groups, KafkaClusterView node)
+        implements KafkaApiHandler<FindCoordinatorRequestData> {
 
     private static final int FIRST_WITH_BATCHING = 4;
     private static final byte GROUP = 0;
     private static final byte TRANSACTION = 1;
-
-    private final GroupMembershipService groups;
-    private final KafkaClusterView node;
-
-    public FindCoordinatorHandler(GroupMembershipService groups, KafkaClusterView node) {
-        this.groups = groups;
-        this.node = node;
-    }
 
     @Override
     public void handle(FindCoordinatorRequestData request, KafkaCall call) {

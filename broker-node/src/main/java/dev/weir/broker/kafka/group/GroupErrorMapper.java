@@ -3,12 +3,11 @@ package dev.weir.broker.kafka.group;
 
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.error.Failures;
 import dev.weir.broker.group.classic.core.ClassicGroupError;
 import dev.weir.broker.kafka.KafkaErrors;
 
 import org.apache.kafka.common.protocol.Errors;
-
-import java.util.concurrent.CompletionException;
 
 /// Maps group coordinator errors to Kafka error codes. Stateless.
 final class GroupErrorMapper {
@@ -33,20 +32,14 @@ final class GroupErrorMapper {
     /// Maps an exception from a service call, unwrapping a `CompletionException`. Unexpected
     /// exceptions become `UNKNOWN_SERVER_ERROR`.
     static Errors of(Throwable failure) {
-        return cause(failure) instanceof ApiException rejection
+        return Failures.unwrap(failure) instanceof ApiException rejection
                 ? of(rejection.error().reason())
                 : Errors.UNKNOWN_SERVER_ERROR;
     }
 
     static boolean hasReason(Throwable failure, ErrorReason reason) {
-        return cause(failure) instanceof ApiException rejection
+        return Failures.unwrap(failure) instanceof ApiException rejection
                 && rejection.error().reason() == reason;
-    }
-
-    private static Throwable cause(Throwable failure) {
-        return failure instanceof CompletionException && failure.getCause() != null
-                ? failure.getCause()
-                : failure;
     }
 
     private static Errors of(ErrorReason reason) {

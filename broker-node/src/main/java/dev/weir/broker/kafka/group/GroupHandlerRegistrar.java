@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.group;
 
-import dev.weir.broker.group.GroupMembershipService;
-import dev.weir.broker.group.LocalGroupService;
+import dev.weir.broker.group.GroupService;
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaHandlerRegistry;
-import dev.weir.broker.security.AccessControl;
 import dev.weir.kafka.KafkaApi;
 
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
@@ -28,15 +26,8 @@ public final class GroupHandlerRegistrar {
     private GroupHandlerRegistrar() {}
 
     /// Adds the group handlers to `handlers`.
-    ///
-    /// @param groups serves coordinator lookups, membership requests and offset commits
-    /// @param localGroups serves offset fetches and administrative requests
     public static void register(
-            KafkaHandlerRegistry handlers,
-            GroupMembershipService groups,
-            LocalGroupService localGroups,
-            AccessControl access,
-            KafkaClusterView node) {
+            KafkaHandlerRegistry handlers, GroupService groups, KafkaClusterView node) {
         handlers.register(
                         KafkaApi.FIND_COORDINATOR,
                         FindCoordinatorRequestData::new,
@@ -62,23 +53,23 @@ public final class GroupHandlerRegistrar {
                 .register(
                         KafkaApi.OFFSET_FETCH,
                         OffsetFetchRequestData::new,
-                        new OffsetFetchHandler(localGroups, node))
+                        new OffsetFetchHandler(groups))
                 .register(
                         KafkaApi.OFFSET_DELETE,
                         OffsetDeleteRequestData::new,
-                        new OffsetDeleteHandler(localGroups, node))
+                        new OffsetDeleteHandler(groups))
                 .register(
                         KafkaApi.DESCRIBE_GROUPS,
                         DescribeGroupsRequestData::new,
-                        new DescribeGroupsHandler(localGroups, access))
+                        new DescribeGroupsHandler(groups))
                 .register(
                         KafkaApi.LIST_GROUPS,
                         ListGroupsRequestData::new,
-                        new ListGroupsHandler(localGroups))
+                        new ListGroupsHandler(groups))
                 .register(
                         KafkaApi.DELETE_GROUPS,
                         DeleteGroupsRequestData::new,
-                        new DeleteGroupsHandler(localGroups))
+                        new DeleteGroupsHandler(groups))
                 .register(
                         KafkaApi.CONSUMER_GROUP_HEARTBEAT,
                         ConsumerGroupHeartbeatRequestData::new,
@@ -86,6 +77,6 @@ public final class GroupHandlerRegistrar {
                 .register(
                         KafkaApi.CONSUMER_GROUP_DESCRIBE,
                         ConsumerGroupDescribeRequestData::new,
-                        new ConsumerGroupDescribeHandler(localGroups, access, node));
+                        new ConsumerGroupDescribeHandler(groups));
     }
 }

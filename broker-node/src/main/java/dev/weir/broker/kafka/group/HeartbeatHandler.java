@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.group;
 
-import dev.weir.broker.group.GroupMembershipService;
+import dev.weir.broker.group.GroupService;
 import dev.weir.broker.group.classic.core.ClassicRequest;
 import dev.weir.broker.group.classic.core.ClassicResponse;
 import dev.weir.broker.kafka.KafkaApiHandler;
@@ -13,13 +13,7 @@ import org.apache.kafka.common.protocol.Errors;
 
 /// Handles `Heartbeat` for classic groups: renews a member's session and reports whether the member
 /// must rejoin.
-public final class HeartbeatHandler implements KafkaApiHandler<HeartbeatRequestData> {
-
-    private final GroupMembershipService groups;
-
-    public HeartbeatHandler(GroupMembershipService groups) {
-        this.groups = groups;
-    }
+record HeartbeatHandler(GroupService groups) implements KafkaApiHandler<HeartbeatRequestData> {
 
     @Override
     public void handle(HeartbeatRequestData request, KafkaCall call) {
@@ -27,14 +21,10 @@ public final class HeartbeatHandler implements KafkaApiHandler<HeartbeatRequestD
                 GroupMemberFields.identity(
                         request.memberId(), request.groupInstanceId(), request.generationId());
         var _ =
-                MultiGroupRequests.execute(
-                                () ->
-                                        groups.submitClassic(
-                                                request.groupId(),
-                                                requestId ->
-                                                        new ClassicRequest.Heartbeat(
-                                                                requestId, identity),
-                                                call.caller()))
+                groups.submitClassic(
+                                request.groupId(),
+                                requestId -> new ClassicRequest.Heartbeat(requestId, identity),
+                                call.caller())
                         .thenApply(HeartbeatHandler::code)
                         .exceptionally(GroupErrorMapper::of)
                         .thenAccept(

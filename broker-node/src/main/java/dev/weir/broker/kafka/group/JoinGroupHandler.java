@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.group;
 
-import dev.weir.broker.group.GroupMembershipService;
+import dev.weir.broker.group.GroupService;
 import dev.weir.broker.group.classic.core.ClassicGroupError;
 import dev.weir.broker.group.classic.core.ClassicGroupSettings;
 import dev.weir.broker.group.classic.core.ClassicMember;
@@ -19,17 +19,11 @@ import org.apache.kafka.common.protocol.Errors;
 
 /// Handles `JoinGroup`: adds a member to the next generation of a classic group. The response is
 /// delayed until the join phase of the rebalance completes.
-public final class JoinGroupHandler implements KafkaApiHandler<JoinGroupRequestData> {
+record JoinGroupHandler(GroupService groups) implements KafkaApiHandler<JoinGroupRequestData> {
 
     private static final int FIRST_REQUIRING_MEMBER_ID = 4;
     private static final int FIRST_WITH_TYPE = 7;
     private static final int FIRST_WITH_SKIP_ASSIGNMENT = 9;
-
-    private final GroupMembershipService groups;
-
-    public JoinGroupHandler(GroupMembershipService groups) {
-        this.groups = groups;
-    }
 
     @Override
     public void handle(JoinGroupRequestData request, KafkaCall call) {
@@ -44,22 +38,18 @@ public final class JoinGroupHandler implements KafkaApiHandler<JoinGroupRequestD
         var member = member(request, call);
         var newMemberId = GroupMemberFields.newId(member.instanceId(), member.clientId());
         var _ =
-                MultiGroupRequests.execute(
-                                () ->
-                                        groups.join(
-                                                request.groupId(),
-                                                requestId ->
-                                                        new ClassicRequest.Join(
-                                                                requestId,
-                                                                newMemberId,
-                                                                member,
-                                                                request.protocolType(),
-                                                                call.version()
-                                                                        >= FIRST_REQUIRING_MEMBER_ID,
-                                                                call.version()
-                                                                        >= FIRST_WITH_SKIP_ASSIGNMENT),
-                                                call.caller(),
-                                                connection::setOnClose))
+                groups.join(
+                                request.groupId(),
+                                requestId ->
+                                        new ClassicRequest.Join(
+                                                requestId,
+                                                newMemberId,
+                                                member,
+                                                request.protocolType(),
+                                                call.version() >= FIRST_REQUIRING_MEMBER_ID,
+                                                call.version() >= FIRST_WITH_SKIP_ASSIGNMENT),
+                                call.caller(),
+                                connection::setOnClose)
                         .thenApply(result -> response(result, request, call.version()))
                         .exceptionally(
                                 failure ->

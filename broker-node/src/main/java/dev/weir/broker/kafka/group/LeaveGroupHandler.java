@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.group;
 
-import dev.weir.broker.group.GroupMembershipService;
+import dev.weir.broker.group.GroupService;
 import dev.weir.broker.group.classic.core.ClassicRequest;
 import dev.weir.broker.group.classic.core.ClassicResponse;
 import dev.weir.broker.kafka.KafkaApiHandler;
@@ -16,15 +16,9 @@ import org.apache.kafka.common.protocol.Errors;
 import java.util.List;
 
 /// Handles `LeaveGroup`: removes one or more members from a classic group.
-public final class LeaveGroupHandler implements KafkaApiHandler<LeaveGroupRequestData> {
+record LeaveGroupHandler(GroupService groups) implements KafkaApiHandler<LeaveGroupRequestData> {
 
     private static final int FIRST_WITH_BATCHING = 3;
-
-    private final GroupMembershipService groups;
-
-    public LeaveGroupHandler(GroupMembershipService groups) {
-        this.groups = groups;
-    }
 
     @Override
     public void handle(LeaveGroupRequestData request, KafkaCall call) {
@@ -41,14 +35,10 @@ public final class LeaveGroupHandler implements KafkaApiHandler<LeaveGroupReques
                                                 each.memberId(), each.groupInstanceId(), 0))
                         .toList();
         var _ =
-                MultiGroupRequests.execute(
-                                () ->
-                                        groups.submitClassic(
-                                                request.groupId(),
-                                                requestId ->
-                                                        new ClassicRequest.Leave(
-                                                                requestId, identities),
-                                                call.caller()))
+                groups.submitClassic(
+                                request.groupId(),
+                                requestId -> new ClassicRequest.Leave(requestId, identities),
+                                call.caller())
                         .thenApply(result -> response(result, members, isSingle))
                         .exceptionally(failure -> errorResponse(GroupErrorMapper.of(failure)))
                         .thenAccept(call::respond);

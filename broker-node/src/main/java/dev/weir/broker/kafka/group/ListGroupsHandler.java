@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.group;
 
-import dev.weir.broker.group.LocalGroupService;
+import dev.weir.broker.group.GroupService;
 import dev.weir.broker.group.core.GroupSnapshot;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
@@ -15,41 +15,25 @@ import java.util.List;
 
 /// Handles `ListGroups`: lists the groups that this node coordinates. Clients send the request to
 /// every broker.
-public final class ListGroupsHandler implements KafkaApiHandler<ListGroupsRequestData> {
-
-    private final LocalGroupService groups;
-
-    public ListGroupsHandler(LocalGroupService groups) {
-        this.groups = groups;
-    }
+record ListGroupsHandler(GroupService groups) implements KafkaApiHandler<ListGroupsRequestData> {
 
     @Override
     public void handle(ListGroupsRequestData request, KafkaCall call) {
+        var response = new ListGroupsResponseData();
         var _ =
-                groups.list(call.caller())
-                        .thenApply(
-                                all ->
-                                        new ListGroupsResponseData()
-                                                .setGroups(
-                                                        all.stream()
-                                                                .filter(
-                                                                        group ->
-                                                                                matchesFilters(
-                                                                                        group,
-                                                                                        request))
-                                                                .map(ListGroupsHandler::listing)
-                                                                .toList()))
+                groups.listLocal(call.caller(), ListGroupsHandler::listing)
+                        .thenApply(all -> all.stream().filter(each -> matches(each, request)))
+                        .thenApply(matching -> response.setGroups(matching.toList()))
                         .exceptionally(
                                 _ ->
-                                        new ListGroupsResponseData()
-                                                .setErrorCode(
-                                                        Errors.COORDINATOR_LOAD_IN_PROGRESS.code()))
+                                        response.setErrorCode(
+                                                Errors.COORDINATOR_LOAD_IN_PROGRESS.code()))
                         .thenAccept(call::respond);
     }
 
-    private static boolean matchesFilters(GroupSnapshot group, ListGroupsRequestData request) {
-        return isOneOf(KafkaGroupStates.state(group), request.statesFilter())
-                && isOneOf(KafkaGroupStates.type(group), request.typesFilter());
+    private static boolean matches(ListedGroup group, ListGroupsRequestData request) {
+        return isOneOf(group.groupState(), request.statesFilter())
+                && isOneOf(group.groupType(), request.typesFilter());
     }
 
     private static boolean isOneOf(String value, List<String> filter) {

@@ -14,7 +14,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 /// Helpers that run an asynchronous coordinator operation for each group in a request, with bounded
 /// concurrency, and collect the results. Stateless.
@@ -29,7 +28,6 @@ final class MultiGroupRequests {
     /// Runs `operation` for each element and returns the results in request order. See
     /// [AsyncResultCollector#collect] for results that exceed the memory limit.
     ///
-    /// @param operation may throw if the service rejects the element
     /// @param onError builds the result for an element that failed
     static <Q, A> CompletionStage<List<A>> executeAll(
             KafkaCall call,
@@ -38,7 +36,9 @@ final class MultiGroupRequests {
             BiFunction<Q, Errors, A> onError) {
         Function<Q, CompletableFuture<A>> resultOf =
                 each ->
-                        execute(() -> operation.apply(each))
+                        operation
+                                .apply(each)
+                                .toCompletableFuture()
                                 .exceptionally(
                                         failure ->
                                                 onError.apply(each, GroupErrorMapper.of(failure)));
@@ -60,14 +60,5 @@ final class MultiGroupRequests {
         var results = new HashMap<Q, CompletableFuture<A>>();
         return AsyncResultCollector.<Q, A>collect(
                 call, batch, each -> results.computeIfAbsent(each, resultOf));
-    }
-
-    /// Runs `operation`, converting a thrown exception into a failed future.
-    static <A> CompletableFuture<A> execute(Supplier<CompletionStage<A>> operation) {
-        try {
-            return operation.get().toCompletableFuture();
-        } catch (RuntimeException e) {
-            return CompletableFuture.failedFuture(e);
-        }
     }
 }

@@ -3,10 +3,10 @@ package dev.weir.broker.kafka.group;
 
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.group.GroupAdminService;
 import dev.weir.broker.group.GroupApiErrors;
-import dev.weir.broker.group.GroupMembershipService;
-import dev.weir.broker.group.GroupMembershipService.CommitResult;
+import dev.weir.broker.group.GroupOffsetService.CommitResult;
+import dev.weir.broker.group.GroupOffsetService.OffsetToSet;
+import dev.weir.broker.group.GroupService;
 import dev.weir.broker.group.classic.core.ClassicGroupError;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.kafka.KafkaApiHandler;
@@ -30,28 +30,22 @@ import java.util.function.BiFunction;
 
 /// Handles `OffsetCommit`: stores a group's offsets on behalf of a member, or of a client that is
 /// not a member, such as an admin tool.
-public final class OffsetCommitHandler implements KafkaApiHandler<OffsetCommitRequestData> {
+record OffsetCommitHandler(GroupService groups)
+        implements KafkaApiHandler<OffsetCommitRequestData> {
 
     private static final int FIRST_WITH_GROUP_NOT_FOUND = 9;
     private static final int FIRST_WITH_MEMBER_EPOCH = 9;
     private static final int FIRST_WITH_IDS = 10;
 
-    private final GroupMembershipService groups;
-
-    public OffsetCommitHandler(GroupMembershipService groups) {
-        this.groups = groups;
-    }
-
     @Override
     public void handle(OffsetCommitRequestData request, KafkaCall call) {
         boolean isById = call.version() >= FIRST_WITH_IDS;
         long nowMs = System.currentTimeMillis();
-        var offsets = new ArrayList<GroupAdminService.OffsetToSet>();
+        var offsets = new ArrayList<OffsetToSet>();
         for (var topic : request.topics()) {
             for (var partition : topic.partitions()) {
                 offsets.add(
-                        new GroupAdminService.OffsetToSet(
-                                key(topic, partition, isById), offset(partition, nowMs)));
+                        new OffsetToSet(key(topic, partition, isById), offset(partition, nowMs)));
             }
         }
         var identity =
@@ -60,14 +54,13 @@ public final class OffsetCommitHandler implements KafkaApiHandler<OffsetCommitRe
                         request.groupInstanceId(),
                         request.generationIdOrMemberEpoch());
         var _ =
-                MultiGroupRequests.execute(
-                                () ->
-                                        groups.commit(
-                                                request.groupId(),
-                                                identity,
-                                                call.version() >= FIRST_WITH_MEMBER_EPOCH,
-                                                offsets,
-                                                call.caller()))
+                groups.offsets()
+                        .commit(
+                                request.groupId(),
+                                identity,
+                                call.version() >= FIRST_WITH_MEMBER_EPOCH,
+                                offsets,
+                                call.caller())
                         .thenApply(result -> response(request, call.version(), result))
                         .exceptionally(
                                 failure -> {
@@ -99,19 +92,12 @@ public final class OffsetCommitHandler implements KafkaApiHandler<OffsetCommitRe
 
     private static OffsetCommitResponseData response(
             OffsetCommitRequestData request, short version, CommitResult result) {
-        var byPartition =
-                switch (result) {
-                    case CommitResult.Rejected(_, var invalid) -> invalid;
-                    case CommitResult.Accepted(var rejected) -> rejected;
-                };
-        var groupError =
-                result instanceof CommitResult.Rejected(var reason, _)
-                        ? code(reason, version)
-                        : Errors.NONE;
+        var groupError = result.groupError().map(each -> code(each, version)).orElse(Errors.NONE);
         return response(
                 request,
                 (topic, partition) -> {
-                    var reason = byPartition.get(key(topic, partition, version >= FIRST_WITH_IDS));
+                    var reason =
+                            result.errors().get(key(topic, partition, version >= FIRST_WITH_IDS));
                     var partitionError = reason == null ? Errors.NONE : code(reason, partition);
                     // Kafka checks the partition, then the member, then the metadata.
                     boolean takesPrecedence =

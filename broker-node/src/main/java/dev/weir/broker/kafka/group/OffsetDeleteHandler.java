@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.group;
 
-import dev.weir.broker.group.LocalGroupService;
-import dev.weir.broker.group.classic.core.ConsumerProtocolParser;
-import dev.weir.broker.group.core.GroupSnapshot;
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.group.GroupService;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
-import dev.weir.broker.kafka.KafkaClusterView;
-import dev.weir.common.TopicIdPartition;
+import dev.weir.broker.kafka.KafkaErrors;
+import dev.weir.broker.security.RequestedPartition;
+import dev.weir.broker.security.RequestedTopic;
 
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestPartition;
@@ -16,106 +17,66 @@ import org.apache.kafka.common.message.OffsetDeleteResponseData;
 import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponsePartition;
 import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
-import java.util.List;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
+import java.util.ArrayList;
+import java.util.Map;
 
 /// Handles `OffsetDelete` (KIP-496): deletes a group's committed offsets for topics to which no
 /// member is subscribed.
-public final class OffsetDeleteHandler implements KafkaApiHandler<OffsetDeleteRequestData> {
-
-    private final LocalGroupService groups;
-    private final KafkaClusterView node;
-
-    public OffsetDeleteHandler(LocalGroupService groups, KafkaClusterView node) {
-        this.groups = groups;
-        this.node = node;
-    }
+record OffsetDeleteHandler(GroupService groups)
+        implements KafkaApiHandler<OffsetDeleteRequestData> {
 
     @Override
     public void handle(OffsetDeleteRequestData request, KafkaCall call) {
+        var partitions = new ArrayList<RequestedPartition>();
+        for (var topic : request.topics()) {
+            topic.partitions().forEach(partition -> partitions.add(key(topic, partition)));
+        }
         // Clients look up the coordinator again only after a top-level error.
         var _ =
-                MultiGroupRequests.execute(() -> groups.describe(request.groupId(), call.caller()))
-                        .thenCompose(group -> delete(group, request, call))
-                        .exceptionally(failure -> errorResponse(GroupErrorMapper.of(failure)))
+                groups.offsets()
+                        .delete(request.groupId(), partitions, call.caller())
+                        .thenApply(errors -> response(request, errors))
+                        .exceptionally(
+                                failure ->
+                                        new OffsetDeleteResponseData()
+                                                .setErrorCode(GroupErrorMapper.of(failure).code()))
                         .thenAccept(call::respond);
     }
 
-    private static OffsetDeleteResponseData errorResponse(Errors error) {
-        return new OffsetDeleteResponseData().setErrorCode(error.code());
+    private static RequestedPartition key(
+            OffsetDeleteRequestTopic topic, OffsetDeleteRequestPartition partition) {
+        return new RequestedPartition(
+                new RequestedTopic.ByName(topic.name()), partition.partitionIndex());
     }
 
-    private CompletionStage<OffsetDeleteResponseData> delete(
-            GroupSnapshot group, OffsetDeleteRequestData request, KafkaCall call) {
-        if (!group.members().isEmpty()
-                && !KafkaGroupStates.protocolType(group)
-                        .equals(ConsumerProtocolParser.PROTOCOL_TYPE)) {
-            return CompletableFuture.completedStage(errorResponse(Errors.NON_EMPTY_GROUP));
-        }
-        var topics =
-                request.topics().stream()
-                        .filter(topic -> !topic.partitions().isEmpty())
-                        .map(topic -> MultiGroupRequests.execute(() -> delete(group, topic, call)))
-                        .toList();
-        return CompletableFuture.allOf(topics.toArray(CompletableFuture<?>[]::new))
-                .thenApply(
-                        _ -> {
-                            var response = new OffsetDeleteResponseData();
-                            topics.forEach(topic -> response.topics().add(topic.join()));
-                            return response;
-                        });
-    }
-
-    /// Deletes the offsets for one topic. The returned stage fails if an error applies to the whole
-    /// group.
-    private CompletionStage<OffsetDeleteResponseTopic> delete(
-            GroupSnapshot group, OffsetDeleteRequestTopic requested, KafkaCall call) {
-        var topic = node.image().topics().topic(requested.name()).orElse(null);
-        if (topic == null) {
-            return CompletableFuture.completedStage(response(requested, List.of(), Errors.NONE));
-        }
-        var existing =
-                requested.partitions().stream()
-                        .map(OffsetDeleteRequestPartition::partitionIndex)
-                        .filter(number -> number >= 0 && number < topic.partitions().size())
-                        .toList();
-        if (group.subscribed().contains(new TopicIdPartition(topic.topicId(), 0))) {
-            return CompletableFuture.completedStage(
-                    response(requested, existing, Errors.GROUP_SUBSCRIBED_TO_TOPIC));
-        }
-        return groups.deleteOffsets(group.name(), topic, existing, call.caller())
-                .thenApply(_ -> response(requested, existing, Errors.NONE))
-                .exceptionallyCompose(
-                        failure ->
-                                GroupErrorMapper.of(failure) == Errors.NON_EMPTY_GROUP
-                                        ? CompletableFuture.completedStage(
-                                                response(
-                                                        requested,
-                                                        existing,
-                                                        Errors.GROUP_SUBSCRIBED_TO_TOPIC))
-                                        : CompletableFuture.failedStage(failure));
-    }
-
-    /// Builds a topic's result, with `code` for the partitions that exist and
-    /// `UNKNOWN_TOPIC_OR_PARTITION` for the others.
-    private static OffsetDeleteResponseTopic response(
-            OffsetDeleteRequestTopic topic, List<Integer> existing, Errors code) {
-        var known = Set.copyOf(existing);
-        var response = new OffsetDeleteResponseTopic().setName(topic.name());
-        for (var partition : topic.partitions()) {
-            var error =
-                    known.contains(partition.partitionIndex())
-                            ? code
-                            : Errors.UNKNOWN_TOPIC_OR_PARTITION;
-            response.partitions()
-                    .add(
-                            new OffsetDeleteResponsePartition()
-                                    .setPartitionIndex(partition.partitionIndex())
-                                    .setErrorCode(error.code()));
+    private static OffsetDeleteResponseData response(
+            OffsetDeleteRequestData request, Map<RequestedPartition, ApiError> errors) {
+        var response = new OffsetDeleteResponseData();
+        for (var topic : request.topics()) {
+            var result = new OffsetDeleteResponseTopic().setName(topic.name());
+            for (var partition : topic.partitions()) {
+                result.partitions()
+                        .add(
+                                new OffsetDeleteResponsePartition()
+                                        .setPartitionIndex(partition.partitionIndex())
+                                        .setErrorCode(
+                                                code(errors.get(key(topic, partition))).code()));
+            }
+            if (!result.partitions().isEmpty()) {
+                response.topics().add(result);
+            }
         }
         return response;
+    }
+
+    private static Errors code(@Nullable ApiError error) {
+        if (error == null) {
+            return Errors.NONE;
+        }
+        return error.reason() == ErrorReason.GROUP_NOT_EMPTY
+                ? Errors.GROUP_SUBSCRIBED_TO_TOPIC
+                : KafkaErrors.ofLookup(error);
     }
 }

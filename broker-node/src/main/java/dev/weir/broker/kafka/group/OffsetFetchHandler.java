@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.group;
 
-import dev.weir.broker.group.LocalGroupService;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.group.GroupOffsetService.TopicOffsets;
+import dev.weir.broker.group.GroupService;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupSnapshot;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
-import dev.weir.broker.kafka.KafkaClusterView;
+import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.kafka.KafkaUuids;
+import dev.weir.broker.security.RequestedTopic;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.image.TopicImage;
 
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
@@ -26,29 +27,16 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /// Handles `OffsetFetch`: returns the committed offsets of one or more groups. An unknown group is
 /// not an error; it has no offsets.
-public final class OffsetFetchHandler implements KafkaApiHandler<OffsetFetchRequestData> {
+record OffsetFetchHandler(GroupService groups) implements KafkaApiHandler<OffsetFetchRequestData> {
 
     private static final int FIRST_WITH_GROUP_ERROR = 2;
     private static final int FIRST_WITH_BATCHING = 8;
     private static final int FIRST_WITH_IDS = 10;
-
-    private final LocalGroupService groups;
-    private final KafkaClusterView node;
-
-    public OffsetFetchHandler(LocalGroupService groups, KafkaClusterView node) {
-        this.groups = groups;
-        this.node = node;
-    }
 
     @Override
     public void handle(OffsetFetchRequestData request, KafkaCall call) {
@@ -83,8 +71,8 @@ public final class OffsetFetchHandler implements KafkaApiHandler<OffsetFetchRequ
             return CompletableFuture.completedStage(Errors.NONE);
         }
         // If the group cannot be described, the offset fetch that follows reports any error.
-        return groups.describe(requested.groupId(), call.caller())
-                .thenApply(group -> checkMember(requested, group))
+        return groups.describeLocal(requested.groupId(), call.caller())
+                .thenApply(found -> checkMember(requested, found.group()))
                 .exceptionally(_ -> Errors.NONE);
     }
 
@@ -109,8 +97,17 @@ public final class OffsetFetchHandler implements KafkaApiHandler<OffsetFetchRequ
         if (memberError != Errors.NONE) {
             return CompletableFuture.completedStage(errorResult(requested, memberError));
         }
-        return groups.fetchOffsets(requested.groupId(), call.caller())
-                .thenApply(offsets -> response(requested, offsets, isById));
+        var topics = requested.topics();
+        var keys = topics == null ? null : topics.stream().map(each -> key(each, isById)).toList();
+        return groups.offsets()
+                .fetch(requested.groupId(), keys, call.caller())
+                .thenApply(results -> response(requested, results));
+    }
+
+    private static RequestedTopic key(OffsetFetchRequestTopics topic, boolean isById) {
+        return isById
+                ? new RequestedTopic.ById(KafkaUuids.toJava(topic.topicId()))
+                : new RequestedTopic.ByName(topic.name());
     }
 
     private static OffsetFetchResponseGroup errorResult(
@@ -138,77 +135,53 @@ public final class OffsetFetchHandler implements KafkaApiHandler<OffsetFetchRequ
                                         .toList());
     }
 
-    private OffsetFetchResponseGroup response(
-            OffsetFetchRequestGroup requested,
-            SortedMap<TopicIdPartition, CommittedOffset> offsets,
-            boolean isById) {
-        var image = node.image();
+    private static OffsetFetchResponseGroup response(
+            OffsetFetchRequestGroup requested, List<TopicOffsets> results) {
         var response = new OffsetFetchResponseGroup().setGroupId(requested.groupId());
-        @Nullable List<OffsetFetchRequestTopics> requestedTopics = requested.topics();
-        if (requestedTopics == null) {
-            byTopic(offsets)
-                    .forEach(
-                            (topicId, committedOffsets) ->
-                                    image.topics()
-                                            .topic(topicId)
-                                            .ifPresent(
-                                                    topic ->
-                                                            response.topics()
-                                                                    .add(
-                                                                            topicResponse(
-                                                                                    topic,
-                                                                                    committedOffsets))));
-            return response;
-        }
-        for (var topic : requestedTopics) {
-            var found = find(image, topic, isById);
-            var result =
-                    new OffsetFetchResponseTopics()
-                            .setName(topic.name())
-                            .setTopicId(topic.topicId());
-            response.topics().add(result);
-            for (int number : topic.partitionIndexes()) {
-                var committed =
-                        found.map(
-                                each -> offsets.get(new TopicIdPartition(each.topicId(), number)));
-                var partitionResponse = partition(number, committed.orElse(null));
-                result.partitions()
-                        .add(
-                                isById && found.isEmpty()
-                                        ? partitionResponse.setErrorCode(
-                                                Errors.UNKNOWN_TOPIC_ID.code())
-                                        : partitionResponse);
-            }
+        var topics = requested.topics();
+        for (int i = 0; i < results.size(); i++) {
+            response.topics()
+                    .add(
+                            topics == null
+                                    ? wholeTopic((TopicOffsets.Found) results.get(i))
+                                    : requestedTopic(topics.get(i), results.get(i)));
         }
         return response;
     }
 
-    private static Optional<TopicImage> find(
-            ClusterImage image, OffsetFetchRequestTopics topic, boolean isById) {
-        return isById
-                ? image.topics().topic(KafkaUuids.toJava(topic.topicId()))
-                : image.topics().topic(topic.name());
+    private static OffsetFetchResponseTopics wholeTopic(TopicOffsets.Found found) {
+        var result = new OffsetFetchResponseTopics().setName(found.topic().name());
+        found.offsets()
+                .forEach(
+                        (id, offset) -> result.partitions().add(partition(id.partition(), offset)));
+        return result.setTopicId(KafkaUuids.toKafka(found.topic().topicId()));
     }
 
-    private static Map<UUID, SortedMap<Integer, CommittedOffset>> byTopic(
-            SortedMap<TopicIdPartition, CommittedOffset> offsets) {
-        var byTopic = new TreeMap<UUID, SortedMap<Integer, CommittedOffset>>();
-        offsets.forEach(
-                (partition, offset) ->
-                        byTopic.computeIfAbsent(partition.topicId(), _ -> new TreeMap<>())
-                                .put(partition.partition(), offset));
-        return byTopic;
+    private static OffsetFetchResponseTopics requestedTopic(
+            OffsetFetchRequestTopics requested, TopicOffsets offsets) {
+        var result = new OffsetFetchResponseTopics().setName(requested.name());
+        for (int number : requested.partitionIndexes()) {
+            result.partitions()
+                    .add(
+                            switch (offsets) {
+                                case TopicOffsets.Found(var topic, var committed) ->
+                                        partition(
+                                                number,
+                                                committed.get(
+                                                        new TopicIdPartition(
+                                                                topic.topicId(), number)));
+                                case TopicOffsets.Failed(var reason) ->
+                                        partition(number, null).setErrorCode(code(reason).code());
+                            });
+        }
+        return result.setTopicId(requested.topicId());
     }
 
-    private static OffsetFetchResponseTopics topicResponse(
-            TopicImage topic, SortedMap<Integer, CommittedOffset> committedOffsets) {
-        return new OffsetFetchResponseTopics()
-                .setName(topic.name())
-                .setTopicId(KafkaUuids.toKafka(topic.topicId()))
-                .setPartitions(
-                        committedOffsets.entrySet().stream()
-                                .map(each -> partition(each.getKey(), each.getValue()))
-                                .toList());
+    /// As in Kafka, an unknown topic name is not an error; it has no offsets.
+    private static Errors code(ErrorReason reason) {
+        return reason == ErrorReason.ACL_DENIED || reason == ErrorReason.UNKNOWN_TOPIC_ID
+                ? KafkaErrors.of(reason)
+                : Errors.NONE;
     }
 
     private static OffsetFetchResponsePartitions partition(

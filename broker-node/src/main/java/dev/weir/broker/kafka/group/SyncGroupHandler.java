@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.group;
 
-import dev.weir.broker.group.GroupMembershipService;
+import dev.weir.broker.group.GroupService;
 import dev.weir.broker.group.classic.core.ClassicRequest;
 import dev.weir.broker.group.classic.core.ClassicResponse;
 import dev.weir.broker.group.classic.core.OpaqueBytes;
@@ -16,13 +16,7 @@ import java.util.HashMap;
 
 /// Handles `SyncGroup` for classic groups: the group leader submits the assignments, and each
 /// member receives its own.
-public final class SyncGroupHandler implements KafkaApiHandler<SyncGroupRequestData> {
-
-    private final GroupMembershipService groups;
-
-    public SyncGroupHandler(GroupMembershipService groups) {
-        this.groups = groups;
-    }
+record SyncGroupHandler(GroupService groups) implements KafkaApiHandler<SyncGroupRequestData> {
 
     @Override
     public void handle(SyncGroupRequestData request, KafkaCall call) {
@@ -36,20 +30,16 @@ public final class SyncGroupHandler implements KafkaApiHandler<SyncGroupRequestD
                                 assignments.put(
                                         each.memberId(), OpaqueBytes.of(each.assignment())));
         var _ =
-                MultiGroupRequests.execute(
-                                () ->
-                                        groups.submitClassic(
-                                                request.groupId(),
-                                                requestId ->
-                                                        new ClassicRequest.Sync(
-                                                                requestId,
-                                                                identity,
-                                                                GroupMemberFields.orEmpty(
-                                                                        request.protocolType()),
-                                                                GroupMemberFields.orEmpty(
-                                                                        request.protocolName()),
-                                                                assignments),
-                                                call.caller()))
+                groups.submitClassic(
+                                request.groupId(),
+                                requestId ->
+                                        new ClassicRequest.Sync(
+                                                requestId,
+                                                identity,
+                                                GroupMemberFields.orEmpty(request.protocolType()),
+                                                GroupMemberFields.orEmpty(request.protocolName()),
+                                                assignments),
+                                call.caller())
                         .thenApply(SyncGroupHandler::response)
                         .exceptionally(failure -> errorResponse(GroupErrorMapper.of(failure)))
                         .thenAccept(call::respond);

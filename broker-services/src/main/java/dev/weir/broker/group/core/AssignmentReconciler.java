@@ -14,6 +14,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /// Moves each group member's current assignment toward the target assignment, as in KIP-848. A
@@ -23,6 +24,8 @@ final class AssignmentReconciler {
     private final String group;
     private final Supplier<GroupConfig> config;
     private final PersistentGroupState contents;
+    private final MemberSessions sessions;
+    private final PatternPermissions permissions;
     private Map<String, SortedSet<TopicIdPartition>> target = Map.of();
     private boolean isTargetStale = true;
     private boolean isPending = true;
@@ -31,10 +34,24 @@ final class AssignmentReconciler {
     private OptionalLong nextTargetMs = OptionalLong.empty();
 
     AssignmentReconciler(
-            String group, Supplier<GroupConfig> config, PersistentGroupState contents) {
+            String group,
+            Supplier<GroupConfig> config,
+            PersistentGroupState contents,
+            MemberSessions sessions) {
         this.config = config;
         this.group = group;
         this.contents = contents;
+        this.sessions = sessions;
+        this.permissions = new PatternPermissions(sessions);
+    }
+
+    /// Records the permissions that arrived with a member's request.
+    void setMayDescribe(MemberState member, Predicate<String> mayDescribe) {
+        if (sessions.of(member.memberId()).setMayDescribe(mayDescribe)
+                && !member.subscription().pattern().isEmpty()) {
+            isTargetStale = isTargetStale || !permissions.verify(member);
+            isPending = true;
+        }
     }
 
     /// Marks the target assignment as stale because members, subscriptions or topics have changed.
@@ -65,7 +82,8 @@ final class AssignmentReconciler {
     /// once per `consumer.assignment.interval.ms`.
     void updateTarget(ClusterImage image, long nowMs) {
         if (isTargetStale && nowMs >= nextTargetMs.orElse(nowMs)) {
-            target = TargetAssignmentBuilder.build(image, contents.members());
+            permissions.update(image, contents.members());
+            target = TargetAssignmentBuilder.build(image, contents.members(), permissions::of);
             isTargetStale = false;
             isPending = true;
             int intervalMs = config.get().assignmentIntervalMs();
@@ -83,7 +101,7 @@ final class AssignmentReconciler {
     /// Assigns free partitions to the members with a stream, and revokes those that the target
     /// gives to others. Only members whose assignment changes are notified. Heartbeat members are
     /// reconciled by [HeartbeatMembers] when they send a heartbeat.
-    void reconcile(ClusterImage image, MemberSessions sessions, CoordinatorResult result) {
+    void reconcile(ClusterImage image, CoordinatorResult result) {
         isPending = false;
         for (var member : List.copyOf(contents.members())) {
             var session = sessions.of(member.memberId());
@@ -128,7 +146,7 @@ final class AssignmentReconciler {
                                 ? entry.revokedAt(epoch)
                                 : entry);
         for (var partition : memberTarget) {
-            if (contents.owner(partition).isEmpty()) {
+            if (contents.owner(partition).isEmpty() && !permissions.isUnverified(member)) {
                 ownership.put(partition, OwnershipEpochs.assignedAt(epoch));
             }
         }
@@ -152,7 +170,7 @@ final class AssignmentReconciler {
     }
 
     private GroupEffect assignment(MemberState member, long stream, ClusterImage image) {
-        var assigned = assignedPartitions(member, image);
+        var assigned = assignedPartitions(member, permissions.of(member), image);
         boolean isStandby = assigned.isEmpty() && targetOf(member).isEmpty();
         return new GroupEffect.Assigned(
                 stream, member.memberId(), member.epoch(), assigned, isStandby);
@@ -160,11 +178,16 @@ final class AssignmentReconciler {
 
     /// Returns the member's assigned partitions with their committed offsets, omitting deleted
     /// topics.
-    List<GroupEffect.AssignedPartition> assignedPartitions(MemberState member, ClusterImage image) {
+    ///
+    /// @param mayDescribe the permission of the recipient, who may have taken over the member's id
+    ///   or instance id from a client with other permissions
+    List<GroupEffect.AssignedPartition> assignedPartitions(
+            MemberState member, Predicate<String> mayDescribe, ClusterImage image) {
         var assigned = new ArrayList<GroupEffect.AssignedPartition>();
         for (var partition : member.assigned()) {
             image.topics()
                     .topic(partition.topicId())
+                    .filter(topic -> mayDescribe.test(topic.name()))
                     .ifPresent(topic -> assigned.add(assignedPartitions(topic.name(), partition)));
         }
         return assigned;

@@ -51,7 +51,7 @@ final class ConsumerGroup {
         this.name = name;
         this.settings = settings;
         this.contents = contents;
-        this.reconciliation = new AssignmentReconciler(name, config, contents);
+        this.reconciliation = new AssignmentReconciler(name, config, contents, sessions);
         this.initialCounts = new InitialPartitionCountTracker(name, contents);
         this.heartbeatMembers =
                 new HeartbeatMembers(name, config, contents, sessions, reconciliation);
@@ -204,6 +204,8 @@ final class ConsumerGroup {
         } else {
             resume(joined, result);
         }
+        member(joined.stream())
+                .ifPresent(member -> reconciliation.setMayDescribe(member, joined.mayDescribe()));
     }
 
     private void resume(GroupEvent.Joined joined, CoordinatorResult result) {
@@ -302,6 +304,8 @@ final class ConsumerGroup {
                         heartbeatMembers.acknowledge(request, current, result);
                     }
                 });
+        reconciliation.setMayDescribe(
+                contents.member(request.memberId()).orElseThrow(), request.mayDescribe());
         heartbeatMembers.onHeartbeat(request, result);
     }
 
@@ -470,7 +474,7 @@ final class ConsumerGroup {
         heartbeatMembers.releaseUnused(image, result);
         if (reconciliation.isPending()) {
             removeOffsetsOfDeletedTopics(image, result);
-            reconciliation.reconcile(image, sessions, result);
+            reconciliation.reconcile(image, result);
         }
         heartbeatMembers.respond(image, time.nowMs(), result);
     }

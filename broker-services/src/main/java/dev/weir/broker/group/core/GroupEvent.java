@@ -7,6 +7,7 @@ import dev.weir.common.TopicIdPartition;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.function.Predicate;
 
 /// An input to a consumer group's state machine: a client request or a change in a member's stream.
 /// Streams and calls are identified by ids that are never reused.
@@ -19,6 +20,8 @@ public sealed interface GroupEvent {
     ///
     /// @param memberId the id that the coordinator assigned earlier; empty for a new member
     /// @param newMemberId the id to assign to a new member
+    /// @param mayDescribe tests whether the sender may describe a topic name. It must be equal for
+    ///   senders with the same identity
     record Joined(
             long stream,
             String memberId,
@@ -26,7 +29,8 @@ public sealed interface GroupEvent {
             String instanceId,
             MemberClientInfo client,
             GroupSubscription subscription,
-            int rebalanceTimeoutMs)
+            int rebalanceTimeoutMs,
+            Predicate<String> mayDescribe)
             implements ConsumerEvent {}
 
     /// The member confirms that it reads only the partitions assigned in `epoch`.
@@ -57,6 +61,7 @@ public sealed interface GroupEvent {
     /// @param rebalanceTimeoutMs how long it may take to release revoked partitions; used only with
     ///   epoch 0
     /// @param owned the partitions that it owns; empty if unchanged
+    /// @param mayDescribe as in [Joined]
     record Heartbeat(
             long callId,
             String memberId,
@@ -65,7 +70,8 @@ public sealed interface GroupEvent {
             MemberClientInfo client,
             SubscriptionUpdate changes,
             int rebalanceTimeoutMs,
-            Optional<SortedSet<TopicIdPartition>> owned)
+            Optional<SortedSet<TopicIdPartition>> owned,
+            Predicate<String> mayDescribe)
             implements ConsumerEvent {}
 
     /// A heartbeat member leaves the group.

@@ -231,7 +231,9 @@ final class HeartbeatMembers {
                 reconciliation.hasPendingPartitions(member),
                 config.get().heartbeatIntervalMs(),
                 isEpochChanged
-                        ? Optional.of(reconciliation.assignedPartitions(member, image))
+                        ? Optional.of(
+                                reconciliation.assignedPartitions(
+                                        member, heartbeat.mayDescribe(), image))
                         : Optional.empty());
     }
 }

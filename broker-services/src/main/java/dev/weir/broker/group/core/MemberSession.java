@@ -4,6 +4,7 @@ package dev.weir.broker.group.core;
 import org.jspecify.annotations.Nullable;
 
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /// The connection state and timeouts of one member of a group with server-side assignment. This
 /// state is kept only in memory, so a new coordinator starts without it.
@@ -33,10 +34,24 @@ final class MemberSession {
     private @Nullable RevocationTimer revocationTimer;
     private boolean needsAssignment;
     private boolean usesHeartbeats;
+    private @Nullable Predicate<String> mayDescribe;
 
     /// Returns the ownership reports of a heartbeat member.
     OwnershipReportTracker reports() {
         return reports;
+    }
+
+    /// Returns the member's permission to describe topics, or empty until it has contacted this
+    /// coordinator.
+    Optional<Predicate<String>> mayDescribe() {
+        return Optional.ofNullable(mayDescribe);
+    }
+
+    /// @return whether the permission has changed
+    boolean setMayDescribe(Predicate<String> next) {
+        boolean isChanged = !next.equals(mayDescribe);
+        mayDescribe = next;
+        return isChanged;
     }
 
     boolean isConnected() {

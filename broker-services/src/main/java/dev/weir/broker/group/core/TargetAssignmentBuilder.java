@@ -18,6 +18,8 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.Predicate;
 
 /// Computes a consumer group's target assignment of partitions to members. It is deterministic: the
 /// same members and metadata give the same result.
@@ -32,7 +34,10 @@ final class TargetAssignmentBuilder {
             new TreeSet<>(Comparator.comparing(TopicImage::name));
     private final MemberLoadIndex loadIndex;
 
-    private TargetAssignmentBuilder(ClusterImage image, Collection<MemberState> members) {
+    private TargetAssignmentBuilder(
+            ClusterImage image,
+            Collection<MemberState> members,
+            Function<MemberState, Predicate<String>> mayMatch) {
         this.image = image;
         var subscribed = new SubscriptionResolver(image.topics());
         var bySubscription = new HashMap<List<Object>, List<TopicImage>>();
@@ -42,6 +47,17 @@ final class TargetAssignmentBuilder {
                     bySubscription.computeIfAbsent(
                             List.of(subscription.topics(), subscription.pattern()),
                             _ -> subscribed.resolve(subscription));
+            if (!subscription.pattern().isEmpty()) {
+                var isAllowed =
+                        mayMatch.apply(member).or(name -> subscription.topics().contains(name));
+                var allowed =
+                        subscribedTopics.stream()
+                                .filter(each -> isAllowed.test(each.name()))
+                                .toList();
+                // Members with the same topics should share one list; see MemberLoadIndex.
+                subscribedTopics =
+                        allowed.size() < subscribedTopics.size() ? allowed : subscribedTopics;
+            }
             candidates.add(
                     new MemberAssignmentDraft(
                             member.memberId(),
@@ -54,12 +70,16 @@ final class TargetAssignmentBuilder {
     }
 
     /// Returns the target assignment, by member id.
+    ///
+    /// @param mayMatch tests the names of the topics that a member's pattern matches
     static Map<String, SortedSet<TopicIdPartition>> build(
-            ClusterImage image, Collection<MemberState> members) {
+            ClusterImage image,
+            Collection<MemberState> members,
+            Function<MemberState, Predicate<String>> mayMatch) {
         if (members.isEmpty()) {
             return Map.of();
         }
-        var builder = new TargetAssignmentBuilder(image, members);
+        var builder = new TargetAssignmentBuilder(image, members, mayMatch);
         builder.assign(selectAssignor(members));
         var result = new TreeMap<String, SortedSet<TopicIdPartition>>();
         for (var candidate : builder.candidates) {

@@ -31,6 +31,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.LongFunction;
+import java.util.function.Predicate;
 
 /// Drives a [GroupCoordinatorShard] with a manual clock and an in-memory log. Records are committed
 /// immediately, or by [#commitLog] if `isLogSlow` is set.
@@ -49,6 +50,9 @@ public final class GroupFixture {
     /// The incarnation of the node whose `Consume` call joins on behalf of the next members, or
     /// empty if they join directly.
     Optional<UUID> incarnation = Optional.empty();
+
+    /// The permission of the next members.
+    Predicate<String> mayDescribe = _ -> true;
 
     public long nowMs = 1_000;
     private long lastCallId;
@@ -166,6 +170,10 @@ public final class GroupFixture {
         return join(memberId, "", List.of(topics));
     }
 
+    long rejoinMatching(String memberId, String pattern) {
+        return join(memberId, "", List.of(), pattern);
+    }
+
     /// Adds a static member, and returns the ID of its stream.
     public long joinStatic(String instanceId, String... topics) {
         return join("", instanceId, List.of(topics));
@@ -186,7 +194,8 @@ public final class GroupFixture {
                         MemberClientInfo.withStream("test", incarnation),
                         new GroupSubscription(
                                 new TreeSet<>(topics), pattern, AssignmentStrategy.STICKY, ""),
-                        5_000));
+                        5_000,
+                        mayDescribe));
         return stream;
     }
 
@@ -209,13 +218,33 @@ public final class GroupFixture {
             long epoch,
             @Nullable Collection<TopicIdPartition> owned,
             String topic) {
-        long callId = ++lastCallId;
         var changes =
                 new SubscriptionUpdate(
                         epoch == 0 ? Optional.of(new TreeSet<>(List.of(topic))) : Optional.empty(),
                         Optional.empty(),
                         Optional.empty(),
                         Optional.empty());
+        return heartbeat(memberId, instanceId, epoch, owned, changes);
+    }
+
+    /// Sends a heartbeat for a member that subscribes with a pattern and reports no partitions.
+    GroupEffect heartbeatMatching(String memberId, long epoch, String pattern) {
+        var changes =
+                new SubscriptionUpdate(
+                        Optional.empty(),
+                        Optional.of(pattern).filter(_ -> epoch == 0),
+                        Optional.empty(),
+                        Optional.empty());
+        return heartbeat(memberId, "", epoch, null, changes);
+    }
+
+    private GroupEffect heartbeat(
+            String memberId,
+            String instanceId,
+            long epoch,
+            @Nullable Collection<TopicIdPartition> owned,
+            SubscriptionUpdate changes) {
+        long callId = ++lastCallId;
         handle(
                 new GroupEvent.Heartbeat(
                         callId,
@@ -225,7 +254,8 @@ public final class GroupFixture {
                         new MemberClientInfo("test", "localhost", true),
                         changes,
                         5_000,
-                        Optional.ofNullable(owned).map(TreeSet::new)));
+                        Optional.ofNullable(owned).map(TreeSet::new),
+                        mayDescribe));
         return responseTo(callId);
     }
 

@@ -55,7 +55,7 @@ class TargetAssignmentBuilderTest {
             }
 
             // When
-            var target = TargetAssignmentBuilder.build(topics.image, members);
+            var target = TargetAssignmentBuilder.build(topics.image, members, _ -> _ -> true);
 
             // Then
             var given = new ArrayList<TopicIdPartition>();
@@ -102,7 +102,7 @@ class TargetAssignmentBuilderTest {
         had.add(member("b", AssignmentStrategy.STICKY, names("t"), partitions(5, 6, 7, 8, 9)));
         had.add(member("c", AssignmentStrategy.STICKY, names("t"), partitions()));
 
-        var target = TargetAssignmentBuilder.build(topics.image, had);
+        var target = TargetAssignmentBuilder.build(topics.image, had, _ -> _ -> true);
 
         assertThat(target.get("c")).hasSize(3);
         assertThat(partitions(0, 1, 2, 3, 4)).containsAll(target.get("a"));
@@ -117,7 +117,7 @@ class TargetAssignmentBuilderTest {
         members.add(member("a", AssignmentStrategy.RANGE, names("t", "u"), partitions()));
         members.add(member("b", AssignmentStrategy.RANGE, names("t", "u"), partitions()));
 
-        var target = TargetAssignmentBuilder.build(topics.image, members);
+        var target = TargetAssignmentBuilder.build(topics.image, members, _ -> _ -> true);
 
         assertThat(target.get("a"))
                 .containsExactlyInAnyOrder(
@@ -136,7 +136,8 @@ class TargetAssignmentBuilderTest {
         var east = member("b", AssignmentStrategy.RACK, "east", names("t"), partitions());
         var west = member("a", AssignmentStrategy.RACK, "west", names("t"), partitions(0, 1, 2, 3));
 
-        var target = TargetAssignmentBuilder.build(topics.image, List.of(west, east));
+        var target =
+                TargetAssignmentBuilder.build(topics.image, List.of(west, east), _ -> _ -> true);
 
         assertThat(target.get("b")).isEqualTo(partitions(0, 1));
         assertThat(target.get("a")).isEqualTo(partitions(2, 3));
@@ -149,7 +150,8 @@ class TargetAssignmentBuilderTest {
         var near = member("b", AssignmentStrategy.RACK, "here", names("t"), partitions());
         var far = member("a", AssignmentStrategy.RACK, "there", names("t"), partitions(0, 1, 2, 3));
 
-        var target = TargetAssignmentBuilder.build(topics.image, List.of(far, near));
+        var target =
+                TargetAssignmentBuilder.build(topics.image, List.of(far, near), _ -> _ -> true);
 
         assertThat(target.get("b")).hasSize(2);
         assertThat(target.get("a")).hasSize(2);

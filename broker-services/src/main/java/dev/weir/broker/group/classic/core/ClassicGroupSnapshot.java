@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.classic.core;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /// An immutable view of a classic group's state and members, used to describe the group.
 ///
@@ -48,6 +50,24 @@ public record ClassicGroupSnapshot(
         return isConsumerProtocolType()
                 ? ConsumerProtocolParser.partitions(member.assignment()).orElse(new TreeMap<>())
                 : new TreeMap<>();
+    }
+
+    /// Returns a copy without the metadata and assignment of the members for which either names a
+    /// hidden topic. Both are dropped whole, because their user data may repeat the name.
+    public ClassicGroupSnapshot withoutTopics(Predicate<String> isHidden) {
+        var visible = new ArrayList<Member>();
+        for (var member : members) {
+            var full = member.state();
+            boolean namesHiddenTopic =
+                    topics(full).orElse(List.of()).stream().anyMatch(isHidden)
+                            || partitions(full).keySet().stream().anyMatch(isHidden);
+            visible.add(
+                    namesHiddenTopic
+                            ? new Member(
+                                    full.withoutData(), member.isAwaited(), member.removedAtMs())
+                            : member);
+        }
+        return new ClassicGroupSnapshot(state, protocolType, generation, visible);
     }
 
     private boolean isConsumerProtocolType() {

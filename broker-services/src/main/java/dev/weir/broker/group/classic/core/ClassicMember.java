@@ -67,16 +67,13 @@ public record ClassicMember(
 
     /// Returns the persisted form of the member, which has only the selected protocol.
     ClassicMember withSelectedProtocol(String protocol) {
-        return new ClassicMember(
-                memberId,
-                instanceId,
-                clientId,
-                host,
-                sessionTimeoutMs,
-                rebalanceTimeoutMs,
-                List.of(new ClassicProtocol(protocol, metadata(protocol))),
-                generation,
-                assignment);
+        return with(
+                List.of(new ClassicProtocol(protocol, metadata(protocol))), generation, assignment);
+    }
+
+    /// Returns the member without its protocols and assignment.
+    ClassicMember withoutData() {
+        return with(List.of(), generation, OpaqueBytes.EMPTY);
     }
 
     ClassicMember withMemberId(String newMemberId) {
@@ -93,6 +90,11 @@ public record ClassicMember(
     }
 
     ClassicMember withAssignment(int newGeneration, OpaqueBytes newAssignment) {
+        return with(protocols, newGeneration, newAssignment);
+    }
+
+    private ClassicMember with(
+            List<ClassicProtocol> newProtocols, int newGeneration, OpaqueBytes newAssignment) {
         return new ClassicMember(
                 memberId,
                 instanceId,
@@ -100,7 +102,7 @@ public record ClassicMember(
                 host,
                 sessionTimeoutMs,
                 rebalanceTimeoutMs,
-                protocols,
+                newProtocols,
                 newGeneration,
                 newAssignment);
     }

@@ -3,9 +3,16 @@ package dev.weir.broker.group.classic.core;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// The response to a JoinGroup, SyncGroup, Heartbeat or LeaveGroup request ([ClassicRequest]).
 public sealed interface ClassicResponse {
+    /// Returns the topic names that the recipient learns from this response, if the group's members
+    /// are consumers: those of its assignment, or those that only other members subscribe to.
+    default Stream<String> disclosedTopics() {
+        return Stream.empty();
+    }
 
     /// Assigns an id to a new member, which must rejoin with it.
     record MemberIdRequired(String memberId) implements ClassicResponse {}
@@ -36,10 +43,37 @@ public sealed interface ClassicResponse {
         Joined withSkipAssignment() {
             return new Joined(generation, memberId, leaderId, true, members);
         }
+
+        @Override
+        public Stream<String> disclosedTopics() {
+            if (!generation.protocolType().equals(ConsumerProtocolParser.PROTOCOL_TYPE)) {
+                return Stream.empty();
+            }
+            var own =
+                    members.stream()
+                            .filter(each -> each.memberId().equals(memberId))
+                            .flatMap(this::topics)
+                            .collect(Collectors.toSet());
+            return members.stream().flatMap(this::topics).filter(topic -> !own.contains(topic));
+        }
+
+        private Stream<String> topics(ClassicMember member) {
+            return ConsumerProtocolParser.topics(member.metadata(generation.protocol()))
+                    .orElse(List.of())
+                    .stream();
+        }
     }
 
     /// The member's assignment.
-    record Synced(Generation generation, OpaqueBytes assignment) implements ClassicResponse {}
+    record Synced(Generation generation, OpaqueBytes assignment) implements ClassicResponse {
+        @Override
+        public Stream<String> disclosedTopics() {
+            return generation.protocolType().equals(ConsumerProtocolParser.PROTOCOL_TYPE)
+                    ? ConsumerProtocolParser.partitions(assignment).stream()
+                            .flatMap(byTopic -> byTopic.keySet().stream())
+                    : Stream.empty();
+        }
+    }
 
     /// The member is in the current generation and need not rejoin.
     record HeartbeatOk() implements ClassicResponse {}

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.grpc.group;
+package dev.weir.broker.group.wire;
 
 import dev.weir.api.v1.DescribeGroupResponse;
 import dev.weir.api.v1.GroupKind;
@@ -124,7 +124,7 @@ public final class GroupDescriptionMessages {
                 member.getHost());
     }
 
-    private static Subscription subscription(GroupSubscription subscription) {
+    static Subscription subscription(GroupSubscription subscription) {
         return Subscription.newBuilder()
                 .addAllTopics(subscription.topics())
                 .setTopicPattern(subscription.pattern())

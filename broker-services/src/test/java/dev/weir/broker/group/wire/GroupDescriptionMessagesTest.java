@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.grpc.group;
+package dev.weir.broker.group.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
