@@ -96,7 +96,7 @@ final class LeaderSearchMutations {
                             "a forwarded request is retried after a rejection",
                             "LOOP",
                             "Route",
-                            "caller.isForwarded() || !LeaderErrors",
+                            "isLocalOnly || !LeaderErrors",
                             "!LeaderErrors"));
 
     private static Mutation mutation(
