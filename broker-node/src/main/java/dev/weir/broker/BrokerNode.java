@@ -2,7 +2,6 @@
 package dev.weir.broker;
 
 import dev.weir.broker.ShutdownSequence.Component;
-import dev.weir.broker.admin.LocalNodeStorageAdmin;
 import dev.weir.broker.admin.RetentionWarningMonitor;
 import dev.weir.broker.catalog.ServerIdentity;
 import dev.weir.broker.config.BrokerConfig;
@@ -418,7 +417,8 @@ public final class BrokerNode implements AutoCloseable {
                         metadata,
                         peers,
                         data.partitions(),
-                        new LocalNodeStorageAdmin(data, retention::checkOrphans),
+                        data,
+                        retention::checkOrphans,
                         data.paths(),
                         assignedOffset,
                         data::oldestFlushMs,

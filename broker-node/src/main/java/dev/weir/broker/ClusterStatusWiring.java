@@ -3,12 +3,11 @@ package dev.weir.broker;
 
 import dev.weir.broker.admin.EffectiveConfigs;
 import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.grpc.status.RemoteNodeReporter;
 import dev.weir.broker.health.HealthService;
-import dev.weir.broker.routing.ForwardingResources;
-import dev.weir.broker.routing.NodeInfoClient;
+import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.routing.OffsetLookupService;
 import dev.weir.broker.security.AccessControl;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.status.ClusterStatusCollector;
 import dev.weir.broker.status.ClusterStatusService;
 import dev.weir.broker.status.DiskSpaceReader;
@@ -16,14 +15,16 @@ import dev.weir.broker.status.LocalNodeReporter;
 import dev.weir.broker.status.NodeSymptomSampler;
 import dev.weir.broker.status.OutageStartTracker;
 import dev.weir.broker.status.PeerReachabilityMonitor;
-import dev.weir.broker.status.PeerReportClient;
 import dev.weir.broker.status.TrafficSampler;
+import dev.weir.broker.status.wire.NodeStatusCodec;
 import dev.weir.mailbox.StreamTimer;
 
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /// Creates the cluster status and health services and starts their background monitors.
 ///
@@ -34,19 +35,13 @@ record ClusterStatusWiring(
     static ClusterStatusWiring start(
             ServiceWiring.Dependencies dependencies,
             AccessControl access,
-            ForwardingResources forwarding,
+            PeerClient peers,
             OffsetLookupService offsets,
-            NodeInfoClient nodeClient) {
+            StreamTimer timers) {
         var metadata = dependencies.metadata();
         var disks = new DiskSpaceReader(directories(dependencies.config()));
-        var reporters = new RemoteNodeReporter(nodeClient);
-        var collector =
-                new ClusterStatusCollector(
-                        localReporter(dependencies, disks, reporters, forwarding.timers()),
-                        reporters,
-                        metadata,
-                        offsets,
-                        forwarding.timers());
+        var reporter = localReporter(dependencies, disks, peers, timers);
+        var collector = new ClusterStatusCollector(reporter, peers, metadata, offsets, timers);
         var incidents = new OutageStartTracker();
         var health =
                 new HealthService(
@@ -58,13 +53,13 @@ record ClusterStatusWiring(
                         dependencies.config().kafkaAdvertisedAddress() != null);
         ClusterGauges.register(dependencies.metrics(), metadata, health, disks);
         return new ClusterStatusWiring(
-                new ClusterStatusService(metadata, access, collector), health, incidents);
+                new ClusterStatusService(metadata, access, collector, peers), health, incidents);
     }
 
     private static LocalNodeReporter localReporter(
             ServiceWiring.Dependencies dependencies,
             DiskSpaceReader disks,
-            PeerReportClient reporters,
+            PeerClient client,
             StreamTimer timers) {
         var metrics = dependencies.metrics();
         int nodeId = dependencies.identity().nodeId();
@@ -72,7 +67,10 @@ record ClusterStatusWiring(
         traffic.start();
         var peers =
                 new PeerReachabilityMonitor(
-                        nodeId, dependencies.metadata()::image, reporters, timers);
+                        nodeId,
+                        dependencies.metadata()::image,
+                        node -> ping(client, nodeId, node),
+                        timers);
         peers.start();
         var monitor =
                 new NodeSymptomSampler(
@@ -98,6 +96,13 @@ record ClusterStatusWiring(
                 dependencies.partitions(),
                 dependencies.groups(),
                 traffic);
+    }
+
+    private static CompletableFuture<Optional<Long>> ping(PeerClient peers, int self, int node) {
+        long deadlineMs = StreamTimer.nowMs() + ClusterStatusCollector.TIMEOUT_MS;
+        return NodeStatusCodec.callPing(
+                        peers, node, RequestContext.ofNode(self).withDeadline(deadlineMs))
+                .exceptionally(_ -> Optional.empty());
     }
 
     private static List<Path> directories(BrokerConfig config) {

@@ -2,9 +2,11 @@
 package dev.weir.broker;
 
 import dev.weir.broker.admin.AdminServices;
+import dev.weir.broker.admin.CommandSubmitter;
 import dev.weir.broker.admin.EffectiveConfigs;
-import dev.weir.broker.admin.NodeStorageAdmin;
+import dev.weir.broker.admin.NodeStorageService;
 import dev.weir.broker.admin.RetentionChangeGuard;
+import dev.weir.broker.admin.SalvageService;
 import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.catalog.NodeInfoService;
 import dev.weir.broker.catalog.QuorumProgressService;
@@ -12,6 +14,7 @@ import dev.weir.broker.catalog.ReplicaDiskUsageService;
 import dev.weir.broker.catalog.ServerIdentity;
 import dev.weir.broker.catalog.wire.MetadataPeers;
 import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.explain.ExplainService;
 import dev.weir.broker.fetch.FetchService;
 import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.group.GroupRouter;
@@ -19,16 +22,11 @@ import dev.weir.broker.group.GroupService;
 import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.grpc.InProcessGrpcServer;
 import dev.weir.broker.grpc.UnaryCallExecutor;
-import dev.weir.broker.grpc.admin.AdminGrpcDependencies;
 import dev.weir.broker.grpc.admin.AdminGrpcHandler;
-import dev.weir.broker.grpc.admin.ExplainDependencies;
 import dev.weir.broker.grpc.admin.ExplainGrpcHandler;
+import dev.weir.broker.grpc.admin.InternalAdminGrpcHandler;
 import dev.weir.broker.grpc.admin.MetadataGrpcHandler;
-import dev.weir.broker.grpc.admin.NodeStorageGrpcHandler;
-import dev.weir.broker.grpc.admin.NodeUsageGrpcHandler;
 import dev.weir.broker.grpc.admin.ReassignmentGrpcHandler;
-import dev.weir.broker.grpc.admin.RemoteNodeStorageAdmin;
-import dev.weir.broker.grpc.admin.ReplicaSalvageGrpcHandler;
 import dev.weir.broker.grpc.fetch.FetchGrpcHandler;
 import dev.weir.broker.grpc.group.ConsumeStreamFactory;
 import dev.weir.broker.grpc.group.GroupGrpcHandler;
@@ -37,7 +35,6 @@ import dev.weir.broker.grpc.produce.ProduceGrpcHandler;
 import dev.weir.broker.grpc.produce.ProduceRequestDispatcher;
 import dev.weir.broker.grpc.produce.ProtoRecordBatchEncoder;
 import dev.weir.broker.grpc.status.ClusterStatusGrpcHandler;
-import dev.weir.broker.grpc.status.NodeStatusGrpcHandler;
 import dev.weir.broker.kafka.KafkaAdapter;
 import dev.weir.broker.kafka.KafkaListenerContext;
 import dev.weir.broker.limits.ApiLimits;
@@ -59,20 +56,25 @@ import dev.weir.broker.problem.NodeProblemRegistry;
 import dev.weir.broker.produce.ProduceService;
 import dev.weir.broker.produce.ProducerIdService;
 import dev.weir.broker.produce.wire.UpstreamProduceStream;
+import dev.weir.broker.reassignment.ClusterUsageCollector;
+import dev.weir.broker.reassignment.DecommissionService;
+import dev.weir.broker.reassignment.JoinBalancer;
+import dev.weir.broker.reassignment.LocalUsageSource;
 import dev.weir.broker.reassignment.ReassignmentService;
-import dev.weir.broker.routing.ForwardingResources;
 import dev.weir.broker.routing.LeaderRouter;
-import dev.weir.broker.routing.NodeInfoClient;
 import dev.weir.broker.routing.OffsetLookupService;
 import dev.weir.broker.routing.PartitionCountNotifier;
 import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.status.ClusterStatusService;
+import dev.weir.broker.status.OutageStartTracker;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.metadata.watch.ImageSubscription;
+import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.PartitionRegistry;
 
 import io.grpc.ServerServiceDefinition;
@@ -125,9 +127,9 @@ public final class ServiceWiring implements AutoCloseable {
     private final PeerClient peers;
     private final LeaderRouter router;
     private final OffsetLookupService offsets;
-    private final ForwardingResources forwarding;
+
     private final PartitionCountNotifier partitionCounts;
-    private final NodeInfoClient nodeClient;
+
     private final MetadataReadService metadataReads;
     private final AdminServices adminServices;
     private final KafkaAdapterFactory kafkaFactory;
@@ -139,6 +141,7 @@ public final class ServiceWiring implements AutoCloseable {
     /// @param peers the connections to other nodes
     /// @param partitions the replicas on this node
     /// @param storage the node's data directories
+    /// @param onOrphansDeleted runs after orphaned partitions have been deleted from them
     /// @param directories the paths of the open data directories by id, the main one first
     /// @param assignedOffset the metadata offset that has been applied to the replicas
     /// @param oldestFlushMs the age of the oldest flush in progress, in milliseconds; 0 if there is
@@ -151,7 +154,8 @@ public final class ServiceWiring implements AutoCloseable {
             MetadataSource metadata,
             PeerChannels peers,
             PartitionRegistry partitions,
-            NodeStorageAdmin storage,
+            DataDirectories storage,
+            Runnable onOrphansDeleted,
             Map<UUID, Path> directories,
             AppliedOffsetTracker assignedOffset,
             LongSupplier oldestFlushMs,
@@ -219,18 +223,9 @@ public final class ServiceWiring implements AutoCloseable {
         peers = new PeerClient(dependencies.peers());
         router = new LeaderRouter(nodeId, resolver::leader, LeaderRouter.Scheduler.of(timers));
         offsets = new OffsetLookupService(resolver, router, peers);
-        forwarding =
-                new ForwardingResources(
-                        nodeId,
-                        resolver::leader,
-                        dependencies.peers(),
-                        timers,
-                        budgets.clients().fetch());
-
         partitionCounts = new PartitionCountNotifier(dependencies.metadata()::image, watchers);
         subscribe(partitionCounts);
 
-        nodeClient = new NodeInfoClient(forwarding);
         metadataReads =
                 new MetadataReadService(
                         dependencies.metadata(), access, configs, dependencies.partitions());
@@ -257,11 +252,11 @@ public final class ServiceWiring implements AutoCloseable {
 
         var groups = wireGroups();
 
-        wireAdmin();
-
         var clusterStatus = wireStatus(groups.router());
-
-        var reassignments = wireReassignments(clusterStatus);
+        var submitter =
+                new CommandSubmitter(dependencies.metadata(), dependencies.assignedOffset());
+        var reassignments = wireReassignments(submitter, clusterStatus.incidents());
+        wireAdmin(submitter, clusterStatus.statusService(), reassignments);
 
         kafkaFactory =
                 new KafkaAdapterFactory(
@@ -350,20 +345,6 @@ public final class ServiceWiring implements AutoCloseable {
         return usages;
     }
 
-    private AdminGrpcDependencies adminDependencies() {
-        return new AdminGrpcDependencies(
-                dependencies.metadata(),
-                dependencies.partitions(),
-                dependencies.assignedOffset(),
-                access,
-                configs,
-                limits,
-                admin,
-                watchers,
-                streams,
-                resources);
-    }
-
     private GroupService wireGroups() {
         var groups =
                 new GroupService(
@@ -389,86 +370,68 @@ public final class ServiceWiring implements AutoCloseable {
         return groups;
     }
 
-    private void wireAdmin() {
-        var deletions =
-                new RetentionChangeGuard(
-                        dependencies.metadata(),
+    private void wireAdmin(
+            CommandSubmitter submitter,
+            ClusterStatusService status,
+            ReassignmentService reassignments) {
+        var metadata = dependencies.metadata();
+        var storage =
+                new NodeStorageService(
+                        nodeId,
+                        metadata,
                         access,
-                        configs,
-                        adminServices,
-                        (node, timeoutMs) ->
-                                node == nodeId
-                                        ? dependencies.storage()
-                                        : new RemoteNodeStorageAdmin(
-                                                dependencies.peers(),
-                                                RequestContext.ofNode(nodeId),
-                                                node,
-                                                timeoutMs));
+                        peers,
+                        dependencies.storage(),
+                        dependencies.onOrphansDeleted());
+        var deletions = new RetentionChangeGuard(metadata, access, configs, adminServices, storage);
         var salvage =
-                new ReplicaSalvageGrpcHandler(adminDependencies(), nodeId, dependencies.peers());
-
+                new SalvageService(
+                        nodeId, access, submitter, peers, dependencies.partitions()::salvage);
+        var calls = calls("admin");
         services.add(
                 new AdminGrpcHandler(
-                                calls("admin"), metadataReads, adminServices, deletions, salvage)
+                                calls, metadataReads, adminServices, deletions, salvage, storage)
                         .bindService());
-        internalServices.add(salvage.bindService());
-        internalServices.add(
-                new NodeStorageGrpcHandler(dependencies.storage(), access, calls("admin"))
-                        .bindService());
+        internalServices.addAll(
+                new InternalAdminGrpcHandler(
+                                status, reassignments, storage, salvage, calls("status"), calls)
+                        .bindServices());
     }
 
     private ClusterStatusWiring wireStatus(GroupRouter groups) {
-        var status =
-                ClusterStatusWiring.start(dependencies, access, forwarding, offsets, nodeClient);
+        var status = ClusterStatusWiring.start(dependencies, access, peers, offsets, timers);
         subscribe(status.incidents());
         var explain =
-                new ExplainDependencies(
-                        nodeId,
-                        adminDependencies(),
+                new ExplainService(
                         resolver,
-                        forwarding,
-                        offsets,
                         groups,
+                        offsets,
+                        peers,
+                        configs,
+                        admin,
                         dependencies.oldestFlushMs(),
                         dependencies.identity()::clockWarning);
         serveOnBothListeners(
-                new ExplainGrpcHandler(explain, status.health()::health).bindService());
+                new ExplainGrpcHandler(explain, status.health(), calls("explain")).bindService());
         serveOnBothListeners(
                 new ClusterStatusGrpcHandler(
-                                status.statusService(),
-                                status.health(),
-                                nodeClient,
-                                calls("status"))
-                        .bindService());
-        internalServices.add(
-                new NodeStatusGrpcHandler(
-                                nodeId,
-                                dependencies.metadata(),
-                                status.statusService().collector(),
-                                calls("status"))
+                                status.statusService(), status.health(), calls("status"))
                         .bindService());
         return status;
     }
 
-    private ReassignmentService wireReassignments(ClusterStatusWiring status) {
-        var reassignment =
-                ReassignmentWiring.of(
-                        dependencies,
-                        access,
-                        adminServices.voters(),
-                        status.incidents(),
-                        admin,
-                        timers);
-        subscribe(reassignment.joinBalancer());
+    private ReassignmentService wireReassignments(
+            CommandSubmitter submitter, OutageStartTracker outages) {
+        var local = new LocalUsageSource(dependencies.partitions(), dependencies.directories());
+        var usage = new ClusterUsageCollector(nodeId, local, peers, outages, admin);
+        var reassignments = new ReassignmentService(access, submitter, usage);
+        var decommissions =
+                new DecommissionService(access, submitter, usage, adminServices.voters());
+        subscribe(new JoinBalancer(submitter, usage, timers));
         services.add(
-                new ReassignmentGrpcHandler(
-                                reassignment.reassignments(),
-                                reassignment.decommissions(),
-                                calls("admin"))
+                new ReassignmentGrpcHandler(reassignments, decommissions, calls("admin"))
                         .bindService());
-        internalServices.add(
-                new NodeUsageGrpcHandler(reassignment.localUsage(), calls("status")).bindService());
-        return reassignment.reassignments();
+        return reassignments;
     }
 
     private UnaryCallExecutor calls(String api) {

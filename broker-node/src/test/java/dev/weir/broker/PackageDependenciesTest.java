@@ -59,15 +59,15 @@ class PackageDependenciesTest {
                     // Services.
                     "produce: error limits metadata metrics net routing security GRPC",
                     "fetch: error limits metrics net routing security GRPC",
-                    "admin: config error limits metadata metrics problem routing security",
+                    "admin: config error limits metadata metrics net problem routing security GRPC",
                     "group: coordinator error limits metadata net routing security GRPC",
                     "catalog: admin coordinator error group limits metadata net security GRPC",
                     "resend: error fetch",
-                    "explain: coordinator group security",
-                    "status: admin error explain group limits metadata metrics problem routing"
-                            + " security",
+                    "explain: admin coordinator error group metadata net routing security GRPC",
+                    "status: admin error explain group limits metadata metrics net problem routing"
+                            + " security GRPC",
                     "health: admin explain group metadata problem security status",
-                    "reassignment: admin error explain metadata security status",
+                    "reassignment: admin error explain metadata net security status GRPC",
                     // Protocol adapters.
                     "grpc: admin catalog config coordinator error explain fetch group health limits"
                             + " metadata metrics net problem produce reassignment routing security"

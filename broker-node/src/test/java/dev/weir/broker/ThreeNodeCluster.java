@@ -8,6 +8,7 @@ import dev.weir.api.v1.ListTopicsRequest;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.HostPort;
+import dev.weir.broker.security.Authorizer;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.replica.storage.DataDirectory;
@@ -43,7 +44,24 @@ public final class ThreeNodeCluster implements AutoCloseable {
     private final Map<Integer, ManagedChannel> channels = new LinkedHashMap<>();
     private final ConcurrentLinkedQueue<String> halts = new ConcurrentLinkedQueue<>();
 
+    private volatile Authorizer authorizer = Authorizer.ALLOW_ALL;
+
     private ThreeNodeCluster() {}
+
+    /// Replaces the authorizer of all nodes, including the running ones.
+    public void useAuthorizer(Authorizer next) {
+        authorizer = next;
+    }
+
+    private BrokerNode launch(BrokerConfig config) {
+        var node =
+                BrokerNode.launch(
+                        config,
+                        (reason, _) -> halts.add(reason),
+                        (caller, action) -> authorizer.allows(caller, action));
+        node.awaitReady();
+        return node;
+    }
 
     /// Formats three nodes without starting them.
     ///
@@ -134,9 +152,7 @@ public final class ThreeNodeCluster implements AutoCloseable {
                 .start(
                         () -> {
                             try {
-                                started.complete(
-                                        BrokerNode.start(
-                                                configs.get(id), (reason, _) -> halts.add(reason)));
+                                started.complete(launch(configs.get(id)));
                             } catch (RuntimeException e) {
                                 started.completeExceptionally(e);
                             }
@@ -167,7 +183,7 @@ public final class ThreeNodeCluster implements AutoCloseable {
                         .collect(Collectors.joining(",")));
         var config = BrokerConfig.of(settings);
         TestNode.format(config);
-        running.put(id, BrokerNode.start(config, (reason, _) -> halts.add(reason)));
+        running.put(id, launch(config));
     }
 
     /// Shuts one node down gracefully.

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.metadata.AppliedOffsetTracker;
+import dev.weir.broker.net.PeerChannels;
+import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.RequestedPartition;
@@ -62,15 +64,16 @@ class SalvageServiceTest {
     private static CompletableFuture<SalvageService.Result> salvageOvertakenBy(int leader) {
         var cluster = new Cluster(leader);
         return new SalvageService(
-                        cluster,
+                        1,
                         new AccessControl(Authorizer.ALLOW_ALL),
-                        new CommandSubmitter(cluster, new AppliedOffsetTracker()))
+                        new CommandSubmitter(cluster, new AppliedOffsetTracker()),
+                        new PeerClient(PeerChannels.NONE),
+                        _ -> Optional.of(new CorruptReplica()))
                 .salvage(
                         new RequestedPartition(new RequestedTopic.ById(TOPIC), 0),
                         true,
                         true,
-                        TestCallers.ANONYMOUS,
-                        (_, _, _) -> new CorruptReplica())
+                        TestCallers.ANONYMOUS)
                 .toCompletableFuture();
     }
 

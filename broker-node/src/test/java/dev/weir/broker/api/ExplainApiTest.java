@@ -190,9 +190,9 @@ public class ExplainApiTest {
         for (var code : dev.weir.broker.explain.core.FindingCode.values()) {
             assertThat(FindingCode.valueOf("FINDING_CODE_" + code)).isNotNull();
         }
-        // The proto enum also has UNSPECIFIED and UNRECOGNIZED.
+        // The proto enum also has UNRECOGNIZED.
         assertThat(FindingCode.values())
-                .hasSize(dev.weir.broker.explain.core.FindingCode.values().length + 2);
+                .hasSize(dev.weir.broker.explain.core.FindingCode.values().length + 1);
     }
 
     private static boolean isHealthy(ExplainPartitionResponse response) {

@@ -15,23 +15,20 @@ import dev.weir.broker.FrozenMetadataSource;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.admin.EffectiveConfigs;
 import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.explain.ExplainService;
 import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.group.GroupRouter;
 import dev.weir.broker.group.core.GroupCoordinatorSettings;
 import dev.weir.broker.group.core.GroupMemoryBudget;
 import dev.weir.broker.grpc.CallerInterceptor;
-import dev.weir.broker.grpc.admin.AdminGrpcDependencies;
-import dev.weir.broker.grpc.admin.ExplainDependencies;
+import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.grpc.admin.ExplainGrpcHandler;
-import dev.weir.broker.limits.ApiLimits;
-import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.NodeReadiness;
-import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.limits.TestResources;
-import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.net.PeerChannels;
-import dev.weir.broker.routing.ForwardingResources;
+import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.routing.LeaderRouter;
+import dev.weir.broker.routing.OffsetLookupService;
 import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
@@ -51,7 +48,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -118,8 +114,12 @@ class UnreachableLeaderTest {
                             .intercept(new CallerInterceptor(state, false))
                             .addService(
                                     new ExplainGrpcHandler(
-                                            context(source, groups, timers),
-                                            _ -> new CompletableFuture<>()))
+                                            service(source, groups, timers),
+                                            null,
+                                            new UnaryCallExecutor(
+                                                    "explain",
+                                                    ForkJoinPool.commonPool(),
+                                                    TestResources.create())))
                             .build()
                             .start();
             var channel = InProcessChannelBuilder.forName(name).build();
@@ -134,44 +134,22 @@ class UnreachableLeaderTest {
         }
     }
 
-    private ExplainDependencies context(
+    private ExplainService service(
             FrozenMetadataSource source, GroupCoordinator groups, StreamTimer timers) {
         var access = new AccessControl(Authorizer.ALLOW_ALL);
-        var router =
+        var resolver =
                 new RequestPartitionResolver(
                         SELF, source::image, new EmptyPartitionRegistry(), access);
-        var metadata =
-                new AdminGrpcDependencies(
-                        source,
-                        new EmptyPartitionRegistry(),
-                        new AppliedOffsetTracker(),
-                        access,
-                        new EffectiveConfigs(
-                                BrokerConfig.of(TestNode.settings(directory, UUID.randomUUID()))),
-                        new ApiLimits(1, 1, 1, 1, 1, 1, 1, 1),
-                        ForkJoinPool.commonPool(),
-                        ForkJoinPool.commonPool(),
-                        new OpenStreamRegistry(),
-                        TestResources.create());
-        var forwarding =
-                new ForwardingResources(
-                        SELF,
-                        router::leader,
-                        PeerChannels.NONE,
-                        timers,
-                        new FetchMemoryLimiter(1 << 20));
-        return new ExplainDependencies(
-                SELF,
-                metadata,
-                router,
-                forwarding,
-                null,
-                new GroupRouter(
-                        SELF,
-                        groups,
-                        source,
-                        new LeaderRouter(SELF, router::leader, LeaderRouter.Scheduler.of(timers)),
-                        access),
+        var router = new LeaderRouter(SELF, resolver::leader, LeaderRouter.Scheduler.of(timers));
+        var peers = new PeerClient(PeerChannels.NONE);
+        return new ExplainService(
+                resolver,
+                new GroupRouter(SELF, groups, source, router, access),
+                new OffsetLookupService(resolver, router, peers),
+                peers,
+                new EffectiveConfigs(
+                        BrokerConfig.of(TestNode.settings(directory, UUID.randomUUID()))),
+                ForkJoinPool.commonPool(),
                 () -> 0,
                 () -> "");
     }

@@ -13,7 +13,13 @@ import dev.weir.metadata.controller.core.CommandRejection;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerCommand.AlterReassignments;
+import dev.weir.metadata.controller.core.ReassignmentValidator;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.FeatureLevelSet;
+import dev.weir.metadata.record.MetadataRecord;
+import dev.weir.metadata.record.PartitionCreated;
+import dev.weir.metadata.record.PartitionState;
+import dev.weir.metadata.record.TopicCreated;
 
 import org.junit.jupiter.api.Test;
 
@@ -88,5 +94,29 @@ class ReassignmentCommandsBatchTest {
     void invalidLastBatchStoresNothing() {
         assertThat(store(PARTITIONS - 1)).isCompletedExceptionally();
         assertThat(sent).noneMatch(command -> command.startsWith("store"));
+    }
+
+    @Test
+    void rejectionsDoNotNameHiddenTopics() {
+        var visibility = new Visibility("open"::equals, _ -> true);
+        var commands = new ReassignmentCommands(null, Runnable::run, Optional.empty(), visibility);
+        var records = new ArrayList<MetadataRecord>();
+        var state = PartitionState.builder(List.of(1), List.of(new UUID(9, 1))).build();
+        var id = new TopicIdPartition(new UUID(4, 4), 0);
+        records.add(new TopicCreated(id.topicId(), "secret-1"));
+        records.add(new PartitionCreated(id.topicId(), 0, state));
+        records.add(
+                new FeatureLevelSet(
+                        FeatureLevelSet.WEIR_VERSION, FeatureLevelSet.REASSIGNMENT_LEVEL));
+        var rejection =
+                ReassignmentValidator.validate(ClusterImage.EMPTY.with(records), id, List.of(7))
+                        .orElseThrow();
+
+        assertThat(commands.withoutHiddenTopics(rejection.message()))
+                .startsWith("cannot reassign a hidden partition: there is no node 7");
+        assertThat(commands.withoutHiddenTopics("cannot cancel the reassignment of secret-0: why"))
+                .isEqualTo("cannot cancel the reassignment of a hidden partition: why");
+        assertThat(commands.withoutHiddenTopics("of topic 'secret' and topic 'open'"))
+                .isEqualTo("of a hidden topic and topic 'open'");
     }
 }

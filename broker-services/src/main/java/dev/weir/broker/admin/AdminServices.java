@@ -14,14 +14,12 @@ import dev.weir.broker.security.AccessControl;
 /// @param cluster elects leaders and unregisters brokers
 /// @param voters changes the voters of the metadata quorum
 /// @param records deletes records
-/// @param salvage recovers partitions whose replicas have lost files
 public record AdminServices(
         TopicAdminService topics,
         ConfigAdminService configs,
         ClusterAdminService cluster,
         VoterChangeService voters,
-        DeleteRecordsService records,
-        SalvageService salvage) {
+        DeleteRecordsService records) {
 
     /// Creates the services.
     ///
@@ -42,7 +40,6 @@ public record AdminServices(
                 new ClusterAdminService(metadata, access, submitter),
                 new VoterChangeService(metadata, access, submitter),
                 new DeleteRecordsService(
-                        metadata, access, limits, configs, leaderOffsets, submitter),
-                new SalvageService(metadata, access, submitter));
+                        metadata, access, limits, configs, leaderOffsets, submitter));
     }
 }

@@ -4,8 +4,6 @@ package dev.weir.broker.admin;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.error.MessageSanitizer;
-import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
@@ -15,15 +13,12 @@ import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.controller.core.CommandResult;
-import dev.weir.replica.storage.OrphanedPartition;
 
 import java.util.Collections;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -45,7 +40,7 @@ public final class RetentionChangeGuard {
     private final MetadataSource metadata;
     private final AccessControl access;
     private final AdminServices admin;
-    private final NodeStorageAdmin.Locator nodes;
+
     private final RetentionImpactEstimator planner;
 
     public RetentionChangeGuard(
@@ -53,11 +48,11 @@ public final class RetentionChangeGuard {
             AccessControl access,
             EffectiveConfigs configs,
             AdminServices admin,
-            NodeStorageAdmin.Locator nodes) {
+            NodeStorageService nodes) {
         this.metadata = metadata;
         this.access = access;
         this.admin = admin;
-        this.nodes = nodes;
+
         this.planner = new RetentionImpactEstimator(metadata, configs, nodes);
     }
 
@@ -197,29 +192,5 @@ public final class RetentionChangeGuard {
                                 records,
                                 plan.partitions().size() - plan.unknownPartitions(),
                                 unknown));
-    }
-
-    /// Lists the orphaned partitions of a node, and deletes them if `allowsDeletion` is set.
-    ///
-    /// @param topicIds the topics to select; empty selects all
-    public CompletionStage<List<OrphanedPartition>> deleteOrphans(
-            int nodeId, Set<UUID> topicIds, boolean allowsDeletion, RequestContext caller) {
-        access.requireCluster(caller, allowsDeletion ? Operation.ALTER : Operation.DESCRIBE);
-        ConfigAdminService.requireBroker(metadata.image(), nodeId);
-        return nodes.of(nodeId, caller.timeoutMs(StreamTimer.nowMs(), ApiLimits.ACK_TIMEOUT_MS))
-                .orphans(topicIds, allowsDeletion, caller)
-                .exceptionally(
-                        failure -> {
-                            throw new ApiException(
-                                    ApiError.of(
-                                            ErrorReason.NODE_UNREACHABLE,
-                                            "the request for orphaned partitions failed on node %d: %s; check the node and retry"
-                                                    .formatted(
-                                                            nodeId,
-                                                            MessageSanitizer.quote(
-                                                                    String.valueOf(
-                                                                            failure
-                                                                                    .getMessage())))));
-                        });
     }
 }

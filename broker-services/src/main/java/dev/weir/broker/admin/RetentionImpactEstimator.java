@@ -21,12 +21,14 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 
 /// Estimates which records a configuration change would delete (a [DeletionPlan]), by querying the
 /// leaders of the partitions whose retention or compaction settings become stricter. Thread-safe;
 /// does not block.
 record RetentionImpactEstimator(
-        MetadataSource metadata, EffectiveConfigs configs, NodeStorageAdmin.Locator nodes) {
+        MetadataSource metadata, EffectiveConfigs configs, NodeStorageService nodes) {
 
     private static final long RETRY_MS = 200;
 
@@ -100,39 +102,28 @@ record RetentionImpactEstimator(
                                                 .add(query));
             }
         }
-        long remainingMs = deadlineMs - StreamTimer.nowMs();
-        if (byLeader.isEmpty() || remainingMs <= 0) {
+        if (byLeader.isEmpty() || StreamTimer.nowMs() >= deadlineMs) {
             return CompletableFuture.completedFuture(true);
         }
         var calls = new ArrayList<CompletableFuture<?>>();
-        byLeader.forEach(
-                (node, leaderQueries) ->
-                        calls.add(
-                                nodes.of(node, remainingMs)
-                                        .estimate(leaderQueries)
-                                        .exceptionally(_ -> Map.of())
-                                        .thenAccept(
-                                                found ->
-                                                        found.forEach(
-                                                                (index, estimate) ->
-                                                                        estimates.put(
-                                                                                leaderQueries
-                                                                                        .get(index)
-                                                                                        .partition(),
-                                                                                estimate)))));
+        for (var leader : byLeader.entrySet()) {
+            var sent = leader.getValue();
+            BiConsumer<Integer, RetentionImpactEstimate> store =
+                    (index, estimate) -> estimates.put(sent.get(index).partition(), estimate);
+            var call = nodes.estimate(leader.getKey(), sent, deadlineMs);
+            calls.add(call.exceptionally(_ -> Map.of()).thenAccept(found -> found.forEach(store)));
+        }
         var delayed = CompletableFuture.delayedExecutor(RETRY_MS, TimeUnit.MILLISECONDS);
+        Supplier<CompletableFuture<Boolean>> retry =
+                () ->
+                        CompletableFuture.runAsync(() -> {}, delayed)
+                                .thenCompose(_ -> collect(queries, estimates, deadlineMs));
         return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
                 .thenCompose(
                         _ ->
                                 estimates.size() == queries.size()
                                         ? CompletableFuture.completedFuture(true)
-                                        : CompletableFuture.supplyAsync(() -> true, delayed)
-                                                .thenCompose(
-                                                        _ ->
-                                                                collect(
-                                                                        queries,
-                                                                        estimates,
-                                                                        deadlineMs)));
+                                        : retry.get());
     }
 
     private static OptionalInt leader(ClusterImage image, TopicIdPartition id) {

@@ -1,19 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin;
 
+import dev.weir.broker.admin.wire.RemoteReplicaSalvage;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.error.Failures;
 import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedPartition;
+import dev.weir.broker.security.RequestedTopic;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.salvage.SalvagePlan;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.BrokerState;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.ReplicaSalvage;
 
@@ -28,8 +34,9 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 
 /// Recovers a partition whose replicas have all lost files (ADR 0026). It scans the replicas, has
@@ -40,14 +47,6 @@ public final class SalvageService {
 
     private static final Logger LOG = LoggerFactory.getLogger(SalvageService.class);
 
-    /// Provides access to a partition's replica on any node.
-    @FunctionalInterface
-    public interface ReplicaLocator {
-
-        /// Returns the replica on a node. Its operations fail if the node does not respond.
-        ReplicaSalvage on(int nodeId, TopicIdPartition partition, RequestContext caller);
-    }
-
     /// The result or preview of a salvage.
     ///
     /// @param unavailableNodes the replicas that could not be scanned, ascending
@@ -56,9 +55,22 @@ public final class SalvageService {
     private final MetadataSource metadata;
     private final AccessControl access;
     private final CommandSubmitter submitter;
+    private final int nodeId;
+    private final PeerClient peers;
+    private final Function<TopicIdPartition, Optional<ReplicaSalvage>> localReplicas;
 
-    SalvageService(MetadataSource metadata, AccessControl access, CommandSubmitter submitter) {
-        this.metadata = metadata;
+    /// @param nodeId the id of this node
+    /// @param localReplicas looks up a replica on this node
+    public SalvageService(
+            int nodeId,
+            AccessControl access,
+            CommandSubmitter submitter,
+            PeerClient peers,
+            Function<TopicIdPartition, Optional<ReplicaSalvage>> localReplicas) {
+        this.nodeId = nodeId;
+        this.peers = peers;
+        this.localReplicas = localReplicas;
+        this.metadata = submitter.metadata();
         this.access = access;
         this.submitter = submitter;
     }
@@ -72,14 +84,9 @@ public final class SalvageService {
             RequestedPartition key,
             boolean execute,
             boolean ignoreUnavailable,
-            RequestContext caller,
-            ReplicaLocator replicas) {
-        access.requireCluster(caller, Operation.ALTER);
+            RequestContext caller) {
         var image = metadata.image();
-        // Resolve and authorize separately, because internal topics cannot be altered but can be
-        // salvaged.
-        var topic = access.resolveTopic(image, key.topic(), caller, Operation.DESCRIBE);
-        access.requireTopic(caller, Operation.ALTER, topic.name());
+        var topic = authorize(image, key.topic(), caller);
         var name = topic.name() + "-" + key.number();
         if (key.number() < 0 || key.number() >= topic.partitions().size()) {
             throw new ApiException(
@@ -92,7 +99,7 @@ public final class SalvageService {
             throw failure(name, "it has a leader, from which its replicas recover automatically");
         }
         var id = new TopicIdPartition(topic.topicId(), key.number());
-        IntFunction<ReplicaSalvage> nodes = node -> replicas.on(node, id, caller);
+        IntFunction<ReplicaSalvage> nodes = replicas(id, caller);
         var scans = new TreeMap<Integer, CompletableFuture<Optional<ReplicaSalvage.Scan>>>();
         for (int node : state.replicas()) {
             boolean isFenced = image.brokers().broker(node).map(BrokerState::isFenced).orElse(true);
@@ -118,21 +125,50 @@ public final class SalvageService {
                                                 + " start them, or ignore unavailable replicas");
                             }
                             int leader = result.plan().nodeId();
-                            return nodes.apply(leader)
-                                    .rebuild(state.leaderEpoch(), result.plan(), nodes)
-                                    .exceptionally(
-                                            cause -> {
-                                                throw failure(
-                                                        name,
-                                                        "node " + leader + ": " + message(cause));
-                                            })
-                                    .thenCompose(_ -> elect(id, leader, caller))
-                                    .thenAccept(
-                                            committed ->
-                                                    requireLeader(
-                                                            name, id, leader, committed.result()))
+                            var rebuilt =
+                                    nodes.apply(leader)
+                                            .rebuild(state.leaderEpoch(), result.plan(), nodes);
+                            return electAfter(rebuilt, name, id, leader, caller)
                                     .thenApply(_ -> result);
                         });
+    }
+
+    /// Runs one step of another node's salvage on this node's replica.
+    ///
+    /// @param step receives the replica, and a lookup of the partition's replicas by node id
+    /// @return fails with `SALVAGE_FAILED` if the step fails
+    public <T> CompletableFuture<T> onLocalReplica(
+            TopicIdPartition id,
+            RequestContext caller,
+            BiFunction<ReplicaSalvage, IntFunction<ReplicaSalvage>, CompletableFuture<T>> step) {
+        authorize(metadata.image(), new RequestedTopic.ById(id.topicId()), caller);
+        var replica =
+                localReplicas
+                        .apply(id)
+                        .orElseThrow(
+                                () -> failure("the replica is not in any usable data directory"));
+        return step.apply(replica, replicas(id, caller))
+                .exceptionally(
+                        cause -> {
+                            throw failure(message(cause));
+                        });
+    }
+
+    private TopicImage authorize(ClusterImage image, RequestedTopic key, RequestContext caller) {
+        access.requireCluster(caller, Operation.ALTER);
+        // Resolve and authorize separately, because internal topics cannot be altered but can be
+        // salvaged.
+        var topic = access.resolveTopic(image, key, caller, Operation.DESCRIBE);
+        access.requireTopic(caller, Operation.ALTER, topic.name());
+        return topic;
+    }
+
+    private IntFunction<ReplicaSalvage> replicas(TopicIdPartition id, RequestContext caller) {
+        return node ->
+                Optional.of(id)
+                        .filter(_ -> node == nodeId)
+                        .flatMap(localReplicas)
+                        .orElseGet(() -> new RemoteReplicaSalvage(peers, node, id, caller));
     }
 
     private static CompletableFuture<Optional<ReplicaSalvage.Scan>> scan(
@@ -156,43 +192,43 @@ public final class SalvageService {
             Map<Integer, CompletableFuture<Optional<ReplicaSalvage.Scan>>> scans) {
         var sources = new ArrayList<SalvagePlan.Source>();
         var unavailable = new ArrayList<Integer>();
-        scans.forEach(
-                (node, response) -> {
-                    var scan = response.join().orElse(null);
-                    if (scan == null) {
-                        unavailable.add(node);
-                        return;
-                    }
-                    boolean isComplete = state.isr().contains(node) || state.elr().contains(node);
-                    scan.logs()
-                            .forEach(
-                                    log ->
-                                            sources.add(
-                                                    new SalvagePlan.Source(
-                                                            node,
-                                                            isComplete,
-                                                            scan.hasLostData(),
-                                                            log)));
-                });
-        var plan =
-                SalvagePlan.of(sources)
-                        .orElseThrow(
-                                () ->
-                                        failure(
-                                                name,
-                                                "no available replica has lost files; 'weir explain"
-                                                    + " partition' shows why it has no leader"));
+        for (var response : scans.entrySet()) {
+            int node = response.getKey();
+            var scan = response.getValue().join().orElse(null);
+            if (scan == null) {
+                unavailable.add(node);
+                continue;
+            }
+            boolean isComplete = state.isr().contains(node) || state.elr().contains(node);
+            for (var log : scan.logs()) {
+                sources.add(new SalvagePlan.Source(node, isComplete, scan.hasLostData(), log));
+            }
+        }
+        var cause =
+                "no available replica has lost files; 'weir explain partition' shows why it has no"
+                        + " leader";
+        var plan = SalvagePlan.of(sources).orElseThrow(() -> failure(name, cause));
         return new Result(plan, unavailable);
     }
 
-    private CompletionStage<CommittedCommandResult<CommandResult.LeadersElected>> elect(
-            TopicIdPartition id, int leader, RequestContext caller) {
-        var partitions = new TreeSet<>(List.of(id));
-        return submitter.submit(
+    private CompletionStage<Void> electAfter(
+            CompletableFuture<Void> rebuilt,
+            String name,
+            TopicIdPartition id,
+            int leader,
+            RequestContext caller) {
+        var election =
                 new ControllerCommand.ElectLeaders(
-                        partitions, ControllerCommand.ElectionKind.UNCLEAN, OptionalInt.of(leader)),
-                CommandResult.LeadersElected.class,
-                caller);
+                        new TreeSet<>(List.of(id)),
+                        ControllerCommand.ElectionKind.UNCLEAN,
+                        OptionalInt.of(leader));
+        return rebuilt.exceptionally(
+                        cause -> {
+                            throw failure(name, "node " + leader + ": " + message(cause));
+                        })
+                .thenCompose(
+                        _ -> submitter.submit(election, CommandResult.LeadersElected.class, caller))
+                .thenAccept(committed -> requireLeader(name, id, leader, committed.result()));
     }
 
     /// The election changes nothing if the partition already has a leader. That may be the rebuilt
@@ -216,12 +252,14 @@ public final class SalvageService {
     }
 
     private static String message(Throwable failure) {
-        var cause = failure instanceof CompletionException ? failure.getCause() : failure;
-        return cause == null ? failure.toString() : String.valueOf(cause.getMessage());
+        return String.valueOf(Failures.unwrap(failure).getMessage());
     }
 
     private static ApiException failure(String name, String cause) {
-        return new ApiException(
-                ApiError.of(ErrorReason.SALVAGE_FAILED, "cannot salvage " + name + ": " + cause));
+        return failure("cannot salvage " + name + ": " + cause);
+    }
+
+    private static ApiException failure(String message) {
+        return new ApiException(ApiError.of(ErrorReason.SALVAGE_FAILED, message));
     }
 }

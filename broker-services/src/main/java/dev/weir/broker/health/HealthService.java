@@ -20,9 +20,9 @@ import dev.weir.broker.status.core.ClusterStatus;
 import dev.weir.broker.status.core.NodeReport;
 import dev.weir.broker.status.core.NodeReport.ProcessInfo;
 import dev.weir.mailbox.StreamTimer;
-import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerMembership;
+import dev.weir.metadata.record.BrokerRegistration;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -52,7 +52,8 @@ public final class HealthService {
     ///   or the time is unknown
     /// @param process empty if it did not respond
     public record Node(
-            BrokerState state,
+            BrokerRegistration registration,
+            boolean isFenced,
             BrokerMembership membership,
             OptionalLong fencedSinceMs,
             boolean isController,
@@ -201,7 +202,8 @@ public final class HealthService {
             int id = broker.nodeId();
             described.add(
                     new Node(
-                            broker,
+                            broker.registration(),
+                            broker.isFenced(),
                             facts.image().brokers().membership(id),
                             incidents.fencedSince(id),
                             facts.leaderId().equals(OptionalInt.of(id)),

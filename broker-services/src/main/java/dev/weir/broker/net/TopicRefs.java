@@ -53,4 +53,14 @@ public final class TopicRefs {
         buffer.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
         return ByteString.copyFrom(buffer.flip());
     }
+
+    /// Parses an id in its canonical text form.
+    ///
+    /// @throws ApiException `INVALID_REQUEST` for `field` if the text is malformed
+    public static UUID uuid(String field, String text) {
+        if (!text.matches("[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}")) {
+            throw new ApiException(ApiError.badField(field, "must be a UUID"));
+        }
+        return UUID.fromString(text);
+    }
 }

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.reassignment;
 
+import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.reassignment.core.ClusterUsage;
 import dev.weir.broker.reassignment.core.NodeUsage;
+import dev.weir.broker.reassignment.wire.NodeUsageCodec;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.core.Visibility;
 import dev.weir.broker.status.OutageStartTracker;
+import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.ClusterImage;
 
 import java.util.ArrayList;
@@ -16,29 +20,37 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.function.IntFunction;
 
 /// Asks all live nodes for their current disk space and replica sizes. Nothing is cached. A node
 /// that does not respond is left out. Thread-safe; never blocks.
 ///
-/// @param sources provides the source for a node id
+/// @param nodeId the id of this node
 /// @param executor runs the stages that depend on a collection, which may compute a plan
 public record ClusterUsageCollector(
-        IntFunction<NodeUsageSource> sources, OutageStartTracker outages, Executor executor) {
+        int nodeId,
+        LocalUsageSource local,
+        PeerClient peers,
+        OutageStartTracker outages,
+        Executor executor) {
+    /// Longer than a node waits for its own disks, and shorter than one attempt of a client.
+    private static final long TIMEOUT_MS = 3_000;
+
     /// Collects the sizes of the given topics, and of all topics that are being reassigned.
     CompletableFuture<ClusterUsage> collect(
             ClusterImage image, Collection<UUID> topicIds, Visibility visibility) {
         var topics = new HashSet<>(topicIds);
         image.topics().reassigning().forEach(id -> topics.add(id.topicId()));
+        var self = RequestContext.ofNode(nodeId).withDeadline(StreamTimer.nowMs() + TIMEOUT_MS);
         var reports = new ConcurrentHashMap<Integer, NodeUsage>();
         var pending = new ArrayList<CompletableFuture<?>>();
         for (var broker : image.brokers().all()) {
             int node = broker.nodeId();
             if (!broker.isFenced()) {
-                pending.add(
-                        sources.apply(node)
-                                .read(topics)
-                                .thenAccept(usage -> reports.put(node, usage)));
+                var read =
+                        node == nodeId
+                                ? local.read(topics)
+                                : NodeUsageCodec.call(peers, node, self, topics);
+                pending.add(read.thenAccept(usage -> reports.put(node, usage)));
             }
         }
         return CompletableFuture.allOf(pending.toArray(CompletableFuture<?>[]::new))

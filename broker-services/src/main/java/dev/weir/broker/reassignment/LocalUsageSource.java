@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 
 /// Reads this node's disk space and replica sizes. Completes within two seconds, even if a disk
 /// hangs.
-public final class LocalUsageSource implements NodeUsageSource {
+public final class LocalUsageSource {
     /// The time for opening logs that have not been used since startup. Later ones are omitted.
     private static final long TIMEOUT_MS = 2_000;
 
@@ -38,8 +38,8 @@ public final class LocalUsageSource implements NodeUsageSource {
         disks = new DiskSpaceReader(List.copyOf(directories.values()));
     }
 
-    @Override
-    public CompletableFuture<NodeUsage> read(Set<UUID> topicIds) {
+    /// Reads the disks, and the replicas of the given topics.
+    CompletableFuture<NodeUsage> read(Set<UUID> topicIds) {
         var replicas = new ConcurrentHashMap<TopicIdPartition, Replica>();
         var pending =
                 partitions.all().stream()

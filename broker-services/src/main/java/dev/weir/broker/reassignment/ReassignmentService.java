@@ -6,6 +6,7 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.broker.reassignment.core.NodeUsage;
 import dev.weir.broker.reassignment.core.PlacementPlan;
 import dev.weir.broker.reassignment.core.ReassignmentPlanner;
 import dev.weir.broker.reassignment.core.ReassignmentReport;
@@ -419,6 +420,13 @@ public final class ReassignmentService {
                                         topics.partition(id).orElseThrow()))
                 .filter(ongoing -> access.mayDescribeTopic(caller, ongoing.topic()))
                 .toList();
+    }
+
+    /// Returns this node's disk space and its replicas of the given topics, for another node's
+    /// plan. The caller must be authorized to describe all topics.
+    public CompletionStage<NodeUsage> localUsage(Set<UUID> topicIds, RequestContext caller) {
+        access.requireDescribeAll(caller, metadata.image(), List.of());
+        return collector.local().read(topicIds);
     }
 
     private ReassignmentCommands authorize(RequestContext caller) {

@@ -3,8 +3,8 @@
 /// Routes requests to the leader of a partition, on this node or another, and retries them across
 /// leader changes.
 ///
-/// [RequestPartitionResolver] resolves a request's topic and partition. [RetryingLeaderCall] sends
-/// a single read-only request to the leader. Calls between nodes always use gRPC, regardless of the
+/// [RequestPartitionResolver] resolves a request's topic and partition. [LeaderRouter] takes
+/// requests and streams to the leader. Calls between nodes always use gRPC, regardless of the
 /// client's protocol.
 @NullMarked
 package dev.weir.broker.routing;

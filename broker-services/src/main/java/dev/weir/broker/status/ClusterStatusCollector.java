@@ -2,19 +2,20 @@
 package dev.weir.broker.status;
 
 import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.routing.OffsetLookupService;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.status.core.ClusterStatus;
 import dev.weir.broker.status.core.GroupLag.RecordPosition;
 import dev.weir.broker.status.core.LagTrend;
 import dev.weir.broker.status.core.NodeReport;
+import dev.weir.broker.status.wire.NodeStatusCodec;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.BrokerState;
 
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +24,7 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /// Collects status reports from all nodes and merges them into a [ClusterStatus]. The result is
@@ -31,6 +33,9 @@ import java.util.concurrent.TimeUnit;
 ///
 /// Thread-safe; never blocks.
 public final class ClusterStatusCollector {
+
+    /// The timeout of a call to another node.
+    public static final long TIMEOUT_MS = 2_000;
 
     /// The maximum age of a cached status.
     private static final long MAX_AGE_MS = 4_500;
@@ -53,7 +58,7 @@ public final class ClusterStatusCollector {
             OptionalInt leaderId, boolean isController, List<UUID> incarnations) {}
 
     private final LocalNodeReporter localReporter;
-    private final PeerReportClient peers;
+    private final PeerClient peers;
     private final MetadataSource metadata;
     private final OffsetLookupService bounds;
     private final StreamTimer timers;
@@ -73,7 +78,7 @@ public final class ClusterStatusCollector {
     /// @param bounds used to make leaders open idle logs
     public ClusterStatusCollector(
             LocalNodeReporter localReporter,
-            PeerReportClient peers,
+            PeerClient peers,
             MetadataSource metadata,
             OffsetLookupService bounds,
             StreamTimer timers) {
@@ -84,16 +89,13 @@ public final class ClusterStatusCollector {
         this.timers = timers;
     }
 
-    /// Returns this node's report, for a collection run by another node.
-    public CompletableFuture<NodeReport> localReport() {
-        return localReporter.report();
+    LocalNodeReporter local() {
+        return localReporter;
     }
 
-    /// Returns the timestamps of records in partitions that this node leads, for a collection run
-    /// by another node.
-    public CompletableFuture<Map<RecordPosition, Long>> localTimestamps(
-            Collection<RecordPosition> positions) {
-        return localReporter.timestamps(positions);
+    private RequestContext self() {
+        return RequestContext.ofNode(localReporter.nodeId())
+                .withDeadline(StreamTimer.nowMs() + TIMEOUT_MS);
     }
 
     /// Returns the cached status if it is less than 4.5 seconds old, and otherwise collects a new
@@ -145,11 +147,6 @@ public final class ClusterStatusCollector {
     /// Returns the lag trends of all groups, by name.
     public synchronized Map<String, LagTrend> trends() {
         return trends;
-    }
-
-    /// Returns the lag trend of a group, or [LagTrend#NONE] if the group is unknown.
-    public synchronized LagTrend trend(String group) {
-        return trends.getOrDefault(group, LagTrend.NONE);
     }
 
     private synchronized void collectInBackground() {
@@ -204,7 +201,10 @@ public final class ClusterStatusCollector {
     }
 
     private CompletableFuture<Optional<NodeReport>> report(BrokerState node) {
-        var report = peers.report(node.nodeId());
+        var report =
+                NodeStatusCodec.callReport(peers, node.nodeId(), self())
+                        .handle((found, _) -> Optional.ofNullable(found))
+                        .thenApply(found -> found.filter(each -> each.nodeId() == node.nodeId()));
         return node.isFenced()
                 ? report.thenApply(response -> response.map(NodeReport::withoutLeaderships))
                         .completeOnTimeout(
@@ -214,7 +214,7 @@ public final class ClusterStatusCollector {
 
     private CompletableFuture<ClusterStatus> withTimestamps(List<NodeReport> reports) {
         var needed = ClusterStatus.firstUnread(reports);
-        var known = new HashMap<RecordPosition, Long>();
+        var known = new ConcurrentHashMap<RecordPosition, Long>();
         var missing = new TreeMap<Integer, List<RecordPosition>>();
         Map<RecordPosition, Long> before;
         synchronized (this) {
@@ -235,21 +235,33 @@ public final class ClusterStatusCollector {
                                     missing.computeIfAbsent(leader, _ -> new ArrayList<>())
                                             .add(position));
         }
-        var pending = new ArrayList<CompletableFuture<Map<RecordPosition, Long>>>();
-        missing.forEach(
-                (node, positions) ->
-                        pending.add(
-                                node == localReporter.nodeId()
-                                        ? localReporter.timestamps(positions)
-                                        : peers.timestamps(node, positions)));
+        var pending = new ArrayList<CompletableFuture<?>>();
+        missing.forEach((node, positions) -> pending.add(lookUp(node, positions, known)));
         return CompletableFuture.allOf(pending.toArray(CompletableFuture<?>[]::new))
                 .thenApply(
                         _ -> {
-                            pending.forEach(future -> known.putAll(future.join()));
                             synchronized (this) {
                                 timestamps = Map.copyOf(known);
                             }
                             return ClusterStatus.of(reports, known, System.currentTimeMillis());
+                        });
+    }
+
+    /// Adds the timestamps that a node knows to `known`. Never fails.
+    private CompletableFuture<?> lookUp(
+            int node, List<RecordPosition> positions, Map<RecordPosition, Long> known) {
+        var lookup =
+                node == localReporter.nodeId()
+                        ? localReporter.timestamps(positions)
+                        : NodeStatusCodec.callTimestamps(peers, node, self(), positions);
+        return lookup.exceptionally(_ -> List.of())
+                .thenAccept(
+                        timesMs -> {
+                            for (int i = 0; i < Math.min(positions.size(), timesMs.size()); i++) {
+                                if (timesMs.get(i) > 0) {
+                                    known.put(positions.get(i), timesMs.get(i));
+                                }
+                            }
                         });
     }
 

@@ -1,15 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.status;
 
+import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.explain.core.ChangeDescription;
 import dev.weir.broker.group.GroupApiErrors;
 import dev.weir.broker.group.core.GroupError;
 import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.core.Visibility;
+import dev.weir.broker.status.core.GroupLag;
+import dev.weir.broker.status.core.GroupLag.RecordPosition;
+import dev.weir.broker.status.core.LagTrend;
+import dev.weir.broker.status.core.NodeReport;
+import dev.weir.broker.status.wire.ListChangesCodec;
+import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.history.MetadataHistory;
 import dev.weir.metadata.image.MetadataHistoryEntry;
 import dev.weir.metadata.record.MetadataChangeAuthor;
@@ -19,7 +28,6 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Collectors;
 
 /// Serves cluster-wide status queries: searches over topics, consumer groups and the history of
 /// metadata changes. Thread-safe.
@@ -30,51 +38,91 @@ public final class ClusterStatusService {
     private final MetadataSource metadata;
     private final AccessControl access;
     private final ClusterStatusCollector collector;
+    private final PeerClient peers;
 
     private final ResultCache<CacheKey, ChangePage> changes = new ResultCache<>();
 
     private record CacheKey(ChangeQuery query, long metadataOffset) {}
 
     public ClusterStatusService(
-            MetadataSource metadata, AccessControl access, ClusterStatusCollector collector) {
+            MetadataSource metadata,
+            AccessControl access,
+            ClusterStatusCollector collector,
+            PeerClient peers) {
         this.metadata = metadata;
         this.access = access;
         this.collector = collector;
+        this.peers = peers;
     }
 
-    public ClusterStatusCollector collector() {
-        return collector;
+    /// The response to a ping.
+    public record Liveness(int nodeId, long metadataOffset) {}
+
+    /// Returns this node's id and metadata offset. Requires `DESCRIBE` on the cluster.
+    public Liveness ping(RequestContext caller) {
+        access.requireCluster(caller, Operation.DESCRIBE);
+        return new Liveness(collector.local().nodeId(), metadata.image().offset());
+    }
+
+    /// Returns this node's report, for a collection run by another node. The caller must be
+    /// authorized to describe all topics, and the groups in the report.
+    public CompletionStage<NodeReport> localReport(RequestContext caller) {
+        access.requireCluster(caller, Operation.DESCRIBE);
+        return collector
+                .local()
+                .report()
+                .thenApply(
+                        report -> {
+                            var groups =
+                                    report.groups().stream()
+                                            .map(each -> each.summary().group())
+                                            .toList();
+                            access.requireDescribeAll(caller, metadata.image(), groups);
+                            return report;
+                        });
+    }
+
+    /// Returns [LocalNodeReporter#timestamps], for a collection run by another node. The caller
+    /// must be authorized to describe all topics.
+    public CompletionStage<List<Long>> localTimestamps(
+            List<RecordPosition> positions, RequestContext caller) {
+        access.requireDescribeAll(caller, metadata.image(), List.of());
+        return collector.local().timestamps(positions);
     }
 
     /// Searches the topics that the caller may describe. Requires `DESCRIBE` on the cluster.
     public CompletionStage<TopicSearch.Result> topics(
-            TopicSearch.Query query, RequestContext caller) {
+            SearchQuery<TopicSearch.Filter, TopicSearch.Order> query, RequestContext caller) {
         access.requireCluster(caller, Operation.DESCRIBE);
+        var isVisible = access.visibility(caller).topics();
         return collector
                 .latest()
-                .thenApply(
-                        clusterStatus ->
-                                TopicSearch.run(
-                                        query,
-                                        metadata.image(),
-                                        clusterStatus,
-                                        name -> access.mayDescribeTopic(caller, name)));
+                .thenApply(status -> TopicSearch.run(query, metadata.image(), status, isVisible));
     }
 
     /// Searches the groups that the caller may describe. Requires `DESCRIBE` on the cluster.
-    public CompletionStage<GroupSearch.Result> groups(
-            GroupSearch.Query query, RequestContext caller) {
+    public CompletionStage<SearchQuery.Page<GroupSearch.Row>> groups(
+            SearchQuery<GroupSearch.Filter, GroupSearch.Order> query, RequestContext caller) {
         access.requireCluster(caller, Operation.DESCRIBE);
         return collector
                 .latest()
                 .thenApply(
-                        clusterStatus ->
+                        status ->
                                 GroupSearch.run(
                                         query,
-                                        metadata.image(),
-                                        clusterStatus,
-                                        collector::trend,
-                                        access.visibility(caller)));
+                                        status.groups().values().stream()
+                                                .filter(
+                                                        lag ->
+                                                                access.mayDescribeGroup(
+                                                                        caller,
+                                                                        lag.summary().group()))
+                                                .map(lag -> row(lag, caller))
+                                                .toList()));
+    }
+
+    private GroupSearch.Row row(GroupLag lag, RequestContext caller) {
+        var trend = collector.trends().getOrDefault(lag.summary().group(), LagTrend.NONE);
+        return GroupSearch.row(lag, metadata.image(), trend, access.visibility(caller));
     }
 
     /// Returns the status of one group. Fails if no coordinator reports the group.
@@ -95,11 +143,7 @@ public final class ClusterStatusService {
                                 throw new ApiException(
                                         GroupApiErrors.of(GroupError.UNKNOWN_GROUP, name));
                             }
-                            return GroupSearch.row(
-                                    group,
-                                    metadata.image(),
-                                    collector.trend(name),
-                                    access.visibility(caller));
+                            return row(group, caller);
                         });
     }
 
@@ -123,9 +167,33 @@ public final class ClusterStatusService {
     /// @param earliestOffset the earliest metadata offset that the history retains
     public record ChangePage(List<Change> changes, long earliestOffset) {}
 
-    /// Returns the matching metadata changes, newest first. The result is empty if this node stores
-    /// no history; the caller must then query one of the [#voters].
-    public CompletionStage<Optional<ChangePage>> changes(ChangeQuery query, RequestContext caller) {
+    /// Returns the matching metadata changes that the caller may see, newest first. Only voters
+    /// store the history, so other nodes ask one. Requires `DESCRIBE` on the cluster.
+    public CompletionStage<ChangePage> changes(ChangeQuery query, RequestContext caller) {
+        return localChanges(query, caller)
+                .thenCompose(
+                        page ->
+                                page.map(CompletableFuture::completedFuture)
+                                        .orElseGet(() -> askVoter(0, query, caller)));
+    }
+
+    /// Tries the voters in order, beginning with the one at `index`.
+    private CompletableFuture<ChangePage> askVoter(
+            int index, ChangeQuery query, RequestContext caller) {
+        var voters = metadata.status().voters();
+        if (caller.isForwarded() || index >= voters.size()) {
+            var message =
+                    "cannot read the metadata history: it is stored only on quorum voters, and none"
+                            + " responded";
+            throw new ApiException(ApiError.of(ErrorReason.NO_CONTROLLER, message));
+        }
+        var bounded = caller.withTimeout(StreamTimer.nowMs(), ClusterStatusCollector.TIMEOUT_MS);
+        return ListChangesCodec.call(peers, voters.get(index).nodeId(), bounded, query)
+                .exceptionallyCompose(_ -> askVoter(index + 1, query, caller));
+    }
+
+    private CompletionStage<Optional<ChangePage>> localChanges(
+            ChangeQuery query, RequestContext caller) {
         access.requireCluster(caller, Operation.DESCRIBE);
         var cacheKey = new CacheKey(query, metadata.image().offset());
         var visibility = access.visibility(caller);
@@ -133,7 +201,7 @@ public final class ClusterStatusService {
         if (cached.isPresent()) {
             return CompletableFuture.completedStage(cached);
         }
-        var substring = SearchTextValidator.lowerCase("text", query.text);
+        var substring = SearchQuery.lowerCase("text", query.text);
         return metadata.readHistory(
                 history ->
                         changes.compute(
@@ -172,12 +240,5 @@ public final class ClusterStatusService {
                                         change.timeMs(),
                                         description,
                                         change.batch().author()));
-    }
-
-    /// Returns the node ids of the quorum voters, which store the metadata history.
-    public List<Integer> voters() {
-        return metadata.status().voters().stream()
-                .map(voter -> voter.nodeId())
-                .collect(Collectors.toList());
     }
 }

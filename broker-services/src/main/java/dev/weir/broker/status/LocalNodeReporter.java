@@ -18,14 +18,10 @@ import dev.weir.replica.storage.PartitionRegistry;
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -146,42 +142,28 @@ public record LocalNodeReporter(
                 traffic.samples());
     }
 
-    /// Returns the timestamps of the records at `positions`, for the partitions that this node
-    /// leads.
-    CompletableFuture<Map<RecordPosition, Long>> timestamps(Collection<RecordPosition> positions) {
-        var timestamps = new ConcurrentHashMap<RecordPosition, Long>();
-        var pending = new ArrayList<CompletableFuture<?>>();
-        for (var position : positions) {
-            partitions
-                    .find(position.partition())
-                    .filter(Partition::isLeader)
-                    .ifPresent(
-                            partition ->
-                                    pending.add(
-                                            partition
-                                                    .contentAt(position.offset())
-                                                    .handle(
-                                                            (content, _) -> {
-                                                                timestamp(content)
-                                                                        .ifPresent(
-                                                                                ms ->
-                                                                                        timestamps
-                                                                                                .put(
-                                                                                                        position,
-                                                                                                        ms));
-                                                                return content;
-                                                            })));
-        }
-        return allWithinTimeout(pending).thenApply(_ -> new HashMap<>(timestamps));
+    /// Returns the timestamps of the records at `positions`, in the same order, in epoch
+    /// milliseconds. A timestamp is 0 if it is unknown or this node does not lead the partition.
+    CompletableFuture<List<Long>> timestamps(List<RecordPosition> positions) {
+        var pending = positions.stream().map(this::timestamp).toList();
+        return allWithinTimeout(List.copyOf(pending))
+                .thenApply(_ -> pending.stream().map(each -> each.getNow(0L)).toList());
     }
 
-    private static OptionalLong timestamp(@Nullable OffsetInspection content) {
+    private CompletableFuture<Long> timestamp(RecordPosition position) {
+        return partitions
+                .find(position.partition())
+                .filter(Partition::isLeader)
+                .map(partition -> partition.contentAt(position.offset()))
+                .map(lookup -> lookup.handle((content, _) -> Math.max(0, timestampMs(content))))
+                .orElseGet(() -> CompletableFuture.completedFuture(0L));
+    }
+
+    private static long timestampMs(@Nullable OffsetInspection content) {
         return switch (content) {
-            case OffsetInspection.Stored(_, long timestampMs) when timestampMs > 0 ->
-                    OptionalLong.of(timestampMs);
-            case OffsetInspection.Undecodable(var batch) when batch.maxTimestampMs() > 0 ->
-                    OptionalLong.of(batch.maxTimestampMs());
-            case null, default -> OptionalLong.empty();
+            case OffsetInspection.Stored(_, long timestampMs) -> timestampMs;
+            case OffsetInspection.Undecodable(var batch) -> batch.maxTimestampMs();
+            case null, default -> 0;
         };
     }
 }

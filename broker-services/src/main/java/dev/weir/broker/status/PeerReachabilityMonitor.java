@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
 /// Probes the addresses of the other unfenced nodes, so that a network fault between any two nodes
@@ -52,15 +53,19 @@ public final class PeerReachabilityMonitor {
 
     private final int nodeId;
     private final Supplier<ClusterImage> image;
-    private final PeerReportClient peers;
+    private final IntFunction<CompletableFuture<Optional<Long>>> ping;
     private final StreamTimer timers;
     private final Map<Target, Probe> probes = new HashMap<>(); // guarded by this
 
+    /// @param ping returns the metadata offset of a node, or empty if that node does not respond
     public PeerReachabilityMonitor(
-            int nodeId, Supplier<ClusterImage> image, PeerReportClient peers, StreamTimer timers) {
+            int nodeId,
+            Supplier<ClusterImage> image,
+            IntFunction<CompletableFuture<Optional<Long>>> ping,
+            StreamTimer timers) {
         this.nodeId = nodeId;
         this.image = image;
-        this.peers = peers;
+        this.ping = ping;
         this.timers = timers;
     }
 
@@ -126,7 +131,7 @@ public final class PeerReachabilityMonitor {
             }
             var internal = new Target(broker.nodeId(), broker.incarnation(), Listener.INTERNAL);
             targets.add(internal);
-            probe(internal, () -> peers.ping(broker.nodeId()));
+            probe(internal, () -> ping.apply(broker.nodeId()));
             var address = broker.registration().clientEndpoint();
             if (!address.isLoopback() && !broker.registration().internalEndpoint().isLoopback()) {
                 var client = new Target(broker.nodeId(), broker.incarnation(), Listener.CLIENT);

@@ -7,12 +7,8 @@ import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 
-import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -54,17 +50,6 @@ public final class TopicSearch {
         }
     }
 
-    /// The parameters of a search.
-    ///
-    /// @param skip the number of leading rows to omit
-    public record Query(
-            String nameContains,
-            Filter filter,
-            Order order,
-            boolean ascending,
-            int skip,
-            int limit) {}
-
     /// One topic in a search result.
     ///
     /// @param leaderless the number of offline partitions
@@ -87,55 +72,33 @@ public final class TopicSearch {
 
     /// One page of a search, with totals over all visible topics.
     ///
-    /// @param matches the number of matching topics on all pages
-    /// @param countsByFilter the number of topics that match the search text, for each filter
     /// @param totalTopics the number of visible topics, excluding internal ones
     public record Result(
-            List<Row> rows,
-            int matches,
-            Map<Filter, Integer> countsByFilter,
-            int totalTopics,
-            int totalPartitions,
-            long totalBytes) {}
+            SearchQuery.Page<Row> page, int totalTopics, int totalPartitions, long totalBytes) {}
 
     /// Runs a search.
     ///
     /// @param isVisible whether the caller may describe a topic
-    public static Result run(
-            Query query,
+    static Result run(
+            SearchQuery<Filter, Order> query,
             ClusterImage image,
             ClusterStatus clusterStatus,
             Predicate<String> isVisible) {
-        var substring = SearchTextValidator.lowerCase("name_contains", query.nameContains);
-        var found = new ArrayList<Row>();
-        var countsByFilter = new EnumMap<Filter, Integer>(Filter.class);
-        int totalTopics = 0;
-        int partitions = 0;
-        long bytes = 0;
-        for (var topic : image.topics().all()) {
-            if (TopicNameValidator.isInternal(topic.name()) || !isVisible.test(topic.name())) {
-                continue;
-            }
-            var row = row(topic, clusterStatus);
-            totalTopics++;
-            partitions += row.partitions;
-            bytes += row.sizeBytes.orElse(0);
-            if (!topic.name().toLowerCase(Locale.ROOT).contains(substring)) {
-                continue;
-            }
-            for (var filter : Filter.values()) {
-                if (matchesFilter(filter, row, clusterStatus.atMs())) {
-                    countsByFilter.merge(filter, 1, Integer::sum);
-                }
-            }
-            if (matchesFilter(query.filter, row, clusterStatus.atMs())) {
-                found.add(row);
-            }
-        }
-        var order = query.order.comparator();
-        found.sort((query.ascending ? order : order.reversed()).thenComparing(row -> row.name));
-        var page = found.stream().skip(query.skip).limit(query.limit).toList();
-        return new Result(page, found.size(), countsByFilter, totalTopics, partitions, bytes);
+        var rows =
+                image.topics().all().stream()
+                        .filter(topic -> !TopicNameValidator.isInternal(topic.name()))
+                        .filter(topic -> isVisible.test(topic.name()))
+                        .map(topic -> row(topic, clusterStatus))
+                        .toList();
+        return new Result(
+                query.run(
+                        rows,
+                        row -> List.of(row.name),
+                        (filter, row) -> matchesFilter(filter, row, clusterStatus.atMs()),
+                        query.order().comparator()),
+                rows.size(),
+                rows.stream().mapToInt(Row::partitions).sum(),
+                rows.stream().mapToLong(row -> row.sizeBytes.orElse(0)).sum());
     }
 
     private static boolean matchesFilter(Filter filter, Row row, long nowMs) {

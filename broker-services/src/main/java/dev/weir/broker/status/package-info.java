@@ -5,7 +5,7 @@
 /// result.
 ///
 /// Reports are requested on demand; only small probes ([NodeSymptomSampler],
-/// [PeerReachabilityMonitor]) run continuously. This package must not depend on a wire protocol.
+/// [PeerReachabilityMonitor]) run continuously. Only the subpackage `wire` depends on a protocol.
 @NullMarked
 package dev.weir.broker.status;
 

@@ -4,10 +4,8 @@ package dev.weir.broker.status;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import dev.weir.broker.status.core.GroupLag.RecordPosition;
 import dev.weir.broker.status.core.NodeDiagnostics.Listener;
 import dev.weir.broker.status.core.NodeDiagnostics.UnreachablePeer;
-import dev.weir.broker.status.core.NodeReport;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.image.ClusterImage;
@@ -20,9 +18,7 @@ import org.junit.jupiter.api.Test;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -40,7 +36,12 @@ class PeerReachabilityMonitorTest {
     void reportsOnlyOutlierClientAddressWhenNoneWasEverReached() {
         var image = new AtomicReference<>(image(CLOSED.host(), "node-2"));
         try (var timers = new StreamTimer()) {
-            var monitor = new PeerReachabilityMonitor(1, image::get, new RespondingPeers(), timers);
+            var monitor =
+                    new PeerReachabilityMonitor(
+                            1,
+                            image::get,
+                            _ -> CompletableFuture.completedFuture(Optional.of(0L)),
+                            timers);
             monitor.start();
             long endNs = System.nanoTime() + Duration.ofSeconds(60).toNanos();
             while (monitor.unreachable().isEmpty() && System.nanoTime() - endNs < 0) {
@@ -78,23 +79,5 @@ class PeerReachabilityMonitorTest {
             records.add(new BrokerUnfenced(node, node));
         }
         return ClusterImage.EMPTY.with(records);
-    }
-
-    private static final class RespondingPeers implements PeerReportClient {
-        @Override
-        public CompletableFuture<Optional<NodeReport>> report(int nodeId) {
-            return CompletableFuture.completedFuture(Optional.empty());
-        }
-
-        @Override
-        public CompletableFuture<Optional<Long>> ping(int nodeId) {
-            return CompletableFuture.completedFuture(Optional.of(0L));
-        }
-
-        @Override
-        public CompletableFuture<Map<RecordPosition, Long>> timestamps(
-                int nodeId, Collection<RecordPosition> places) {
-            return CompletableFuture.completedFuture(Map.of());
-        }
     }
 }

@@ -46,8 +46,12 @@ import dev.weir.broker.admin.CommittedCommandResult;
 import dev.weir.broker.admin.ConfigAdminService.Scope;
 import dev.weir.broker.admin.DeleteRecordsOutcome;
 import dev.weir.broker.admin.DeleteRecordsService;
+import dev.weir.broker.admin.NodeStorageService;
 import dev.weir.broker.admin.RetentionChangeGuard;
+import dev.weir.broker.admin.SalvageService;
 import dev.weir.broker.admin.TopicAdminService;
+import dev.weir.broker.admin.wire.NodeStorageCodec;
+import dev.weir.broker.admin.wire.SalvageCodec;
 import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
@@ -74,20 +78,17 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.regex.Pattern;
 
 /// Implements the `weir.v1.AdminService` gRPC API. It only converts requests and responses; the
 /// admin services contain the logic.
 public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBase {
 
-    private static final Pattern UUID_TEXT =
-            Pattern.compile("[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}");
-
     private final MetadataReadService metadata;
     private final AdminServices adminServices;
     private final ClusterAdminService cluster;
     private final RetentionChangeGuard deletions;
-    private final ReplicaSalvageGrpcHandler salvageHandler;
+    private final SalvageService salvage;
+    private final NodeStorageService storage;
     private final UnaryCallExecutor calls;
 
     public AdminGrpcHandler(
@@ -95,8 +96,10 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
             MetadataReadService metadata,
             AdminServices adminServices,
             RetentionChangeGuard deletions,
-            ReplicaSalvageGrpcHandler salvageHandler) {
-        this.salvageHandler = salvageHandler;
+            SalvageService salvage,
+            NodeStorageService storage) {
+        this.salvage = salvage;
+        this.storage = storage;
         this.deletions = deletions;
         this.metadata = metadata;
         this.adminServices = adminServices;
@@ -188,7 +191,7 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                                             .setTopic(describe(altered, caller))
                                             .addAllWarnings(altered.warnings())
                                             .setMetadataOffset(altered.metadataOffset());
-                            StorageAdminMessages.plan(planned.plan())
+                            NodeStorageCodec.plan(planned.plan())
                                     .ifPresent(response::setDeletionPlan);
                             return response.build();
                         },
@@ -267,17 +270,14 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
         calls.execute(
                 responseObserver,
                 caller ->
-                        adminServices
-                                .salvage()
-                                .salvage(
-                                        new RequestedPartition(
-                                                TopicRefs.key(partition.getTopic()),
-                                                partition.getPartition()),
-                                        request.getExecute(),
-                                        request.getIgnoreUnavailable(),
-                                        caller,
-                                        salvageHandler::replica)
-                                .thenApply(SalvageMessages::response));
+                        salvage.salvage(
+                                new RequestedPartition(
+                                        TopicRefs.key(partition.getTopic()),
+                                        partition.getPartition()),
+                                request.getExecute(),
+                                request.getIgnoreUnavailable(),
+                                caller),
+                SalvageCodec::response);
     }
 
     @Override
@@ -317,7 +317,7 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
                             var response =
                                     AlterConfigsResponse.newBuilder()
                                             .setMetadataOffset(planned.result().metadataOffset());
-                            StorageAdminMessages.plan(planned.plan())
+                            NodeStorageCodec.plan(planned.plan())
                                     .ifPresent(response::setDeletionPlan);
                             return response.build();
                         });
@@ -330,13 +330,12 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
         calls.execute(
                 responseObserver,
                 caller ->
-                        deletions
-                                .deleteOrphans(
-                                        request.getNodeId(),
-                                        StorageAdminMessages.topicIds(request),
-                                        request.getAllowDeletion(),
-                                        caller)
-                                .thenApply(StorageAdminMessages::orphans));
+                        storage.orphans(
+                                request.getNodeId(),
+                                NodeStorageCodec.topicIds(request),
+                                request.getAllowDeletion(),
+                                caller),
+                NodeStorageCodec::orphans);
     }
 
     @Override
@@ -483,14 +482,7 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
     }
 
     private static UUID directoryId(String text) {
-        return uuid("directory_id", text);
-    }
-
-    static UUID uuid(String field, String text) {
-        if (!UUID_TEXT.matcher(text).matches()) {
-            throw new ApiException(ApiError.badField(field, "must be a UUID"));
-        }
-        return UUID.fromString(text);
+        return TopicRefs.uuid("directory_id", text);
     }
 
     /// Maps protobuf's default value 0 to empty, so that the controller applies its own default.

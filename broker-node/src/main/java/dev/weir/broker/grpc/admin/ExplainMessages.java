@@ -14,110 +14,75 @@ import dev.weir.api.v1.QuorumMargin;
 import dev.weir.api.v1.RelevantConfig;
 import dev.weir.api.v1.Severity;
 import dev.weir.api.v1.StoredBatch;
+import dev.weir.broker.explain.GroupExplanation;
+import dev.weir.broker.explain.PartitionExplanation;
 import dev.weir.broker.explain.core.Finding;
-import dev.weir.broker.explain.core.GroupFacts;
-import dev.weir.broker.explain.core.GroupFindings;
-import dev.weir.broker.explain.core.LeaderReport;
-import dev.weir.broker.explain.core.PartitionFacts;
-import dev.weir.broker.explain.core.PartitionFindings;
-import dev.weir.broker.explain.core.RecordFindings;
-import dev.weir.broker.group.GroupDetails;
 import dev.weir.broker.group.wire.GroupDescriptionMessages;
 import dev.weir.broker.health.core.ClusterHealth;
 import dev.weir.broker.health.core.QuorumHealth;
-import dev.weir.common.TopicIdPartition;
-import dev.weir.replica.core.LogBounds;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.OffsetInspection.BatchHeader;
-import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.core.ReplicaProgress;
 
 import java.util.List;
-import java.util.Map;
 
-/// Builds the protobuf responses of `ExplainService` from diagnostic findings.
-///
-/// @param nodeId the id of this node, which is included in each response
-record ExplainMessages(int nodeId) {
-
+/// Builds the protobuf responses of `weir.v1.ExplainService`.
+final class ExplainMessages {
     private static final String CODE_PREFIX = "FINDING_CODE_";
 
-    ExplainPartitionResponse partition(PartitionFacts facts) {
+    private ExplainMessages() {}
+
+    static ExplainPartitionResponse partition(PartitionExplanation result) {
         var message =
                 ExplainPartitionResponse.newBuilder()
-                        .addAllFindings(findings(PartitionFindings.of(facts)))
-                        .setPartition(description(facts))
-                        .setNodeId(nodeId)
-                        .setMetadataOffset(facts.image().offset());
-        if (facts.leader() instanceof LeaderReport.Available(var report, _, _, _, _)) {
-            message.setLogEndOffset(report.logEndOffset());
-            report.replicas().forEach(replica -> message.addReplicas(progress(replica)));
+                        .addAllFindings(findings(result.findings()))
+                        .setPartition(description(result))
+                        .setNodeId(result.nodeId())
+                        .setMetadataOffset(result.metadataOffset());
+        if (result.log().isPresent()) {
+            message.setLogEndOffset(result.log().get().endOffset());
+            result.log().get().replicas().forEach(each -> message.addReplicas(progress(each)));
         }
         return message.build();
     }
 
-    /// Builds the response for a record whose leader is unavailable.
-    ExplainRecordResponse record(PartitionFacts facts) {
-        return record(facts, PartitionFindings.of(facts)).build();
-    }
-
-    /// Builds the response for a record.
-    ///
-    /// @param content what the leader's log contains at `offset`
-    ExplainRecordResponse record(
-            PartitionFacts facts,
-            ReplicaDiagnostics report,
-            long offset,
-            OffsetInspection content) {
+    static ExplainRecordResponse record(PartitionExplanation result) {
         var message =
-                record(facts, RecordFindings.of(facts, report, offset, content))
-                        .setLogEndOffset(report.logEndOffset());
-        switch (content) {
+                ExplainRecordResponse.newBuilder()
+                        .addAllFindings(findings(result.findings()))
+                        .setPartition(description(result))
+                        .setNodeId(result.nodeId())
+                        .setMetadataOffset(result.metadataOffset());
+        result.log().ifPresent(log -> message.setLogEndOffset(log.endOffset()));
+        switch (result.content().orElse(null)) {
             case OffsetInspection.Stored(var batch, var timestampMs) ->
                     message.setBatch(batch(batch)).setTimestampMs(timestampMs);
             case OffsetInspection.Undecodable(var batch) -> message.setBatch(batch(batch));
             case OffsetInspection.Control(var batch) ->
                     message.setBatch(batch(batch).toBuilder().setControl(true));
-            case OffsetInspection.Compacted _,
-                    OffsetInspection.Removed _,
-                    OffsetInspection.Unwritten _,
-                    OffsetInspection.Corrupt _,
-                    OffsetInspection.Unreadable _ -> {
+            case null, default -> {
                 // There is no batch to show.
             }
         }
         return message.build();
     }
 
-    /// Builds the response for a group that could not be described.
-    ///
-    /// @param offset the metadata offset on which the findings are based
-    ExplainGroupResponse group(List<Finding> findings, long offset) {
-        return ExplainGroupResponse.newBuilder()
-                .addAllFindings(findings(findings))
-                .setNodeId(nodeId)
-                .setMetadataOffset(offset)
-                .build();
+    static ExplainGroupResponse group(GroupExplanation result) {
+        var message =
+                ExplainGroupResponse.newBuilder()
+                        .addAllFindings(findings(result.findings()))
+                        .setNodeId(result.nodeId())
+                        .setMetadataOffset(result.metadataOffset());
+        result.group().map(GroupDescriptionMessages::toResponse).ifPresent(message::setGroup);
+        return message.build();
     }
 
-    /// Builds the response for a group, including its description.
-    ///
-    /// @param bounds the same log bounds as in `facts`
-    ExplainGroupResponse group(GroupFacts facts, Map<TopicIdPartition, LogBounds> bounds) {
-        var group =
-                GroupDetails.of(facts.group(), nodeId, facts.image())
-                        .withBounds(facts.image(), bounds);
-        return group(GroupFindings.of(facts), facts.image().offset()).toBuilder()
-                .setGroup(GroupDescriptionMessages.toResponse(group))
-                .build();
-    }
-
-    ExplainClusterResponse cluster(ClusterHealth health) {
+    static ExplainClusterResponse cluster(ClusterHealth health) {
         var message =
                 ExplainClusterResponse.newBuilder()
                         .setTitle(health.title())
                         .setDetail(health.detail())
-                        .setNodeId(nodeId)
+                        .setNodeId(health.nodeId())
                         .setMetadataOffset(health.metadataOffset())
                         .setStatus(HealthStatus.valueOf("HEALTH_STATUS_" + health.status().name()))
                         .setReady(health.isReady());
@@ -125,11 +90,7 @@ record ExplainMessages(int nodeId) {
         for (var finding : health.findings()) {
             var findingMessage =
                     dev.weir.api.v1.ClusterFinding.newBuilder()
-                            .setSeverity(
-                                    switch (finding.severity()) {
-                                        case BROKEN -> Severity.SEVERITY_BROKEN;
-                                        case DEGRADED -> Severity.SEVERITY_DEGRADED;
-                                    })
+                            .setSeverity(Severity.valueOf("SEVERITY_" + finding.severity().name()))
                             .setCode(finding.code().name())
                             .setActionRequired(finding.actionRequired())
                             .setTitle(finding.title())
@@ -169,28 +130,14 @@ record ExplainMessages(int nodeId) {
         return margin.build();
     }
 
-    private ExplainRecordResponse.Builder record(PartitionFacts facts, List<Finding> findings) {
-        return ExplainRecordResponse.newBuilder()
-                .addAllFindings(findings(findings))
-                .setPartition(description(facts))
-                .setNodeId(nodeId)
-                .setMetadataOffset(facts.image().offset());
-    }
-
-    private static PartitionDescription description(PartitionFacts facts) {
-        var message = MetadataImageMessages.partition(facts.partition(), facts.state());
-        facts.image()
-                .brokers()
-                .broker(facts.state().leader().orElse(-1))
+    private static PartitionDescription description(PartitionExplanation result) {
+        var message = MetadataImageMessages.partition(result.partition(), result.state());
+        result.log()
                 .ifPresent(
-                        leader ->
-                                message.setLeaderAddress(
-                                        leader.registration().clientEndpoint().toString()));
-        if (facts.leader() instanceof LeaderReport.Available(var report, _, _, _, _)) {
-            message.setLogStartOffset(report.logStartOffset())
-                    .setHighWatermark(report.highWatermark());
-        }
-        return message.build();
+                        log ->
+                                message.setLogStartOffset(log.startOffset())
+                                        .setHighWatermark(log.highWatermark()));
+        return message.setLeaderAddress(result.leaderAddress()).build();
     }
 
     private static List<dev.weir.api.v1.Finding> findings(List<Finding> findings) {
@@ -212,18 +159,15 @@ record ExplainMessages(int nodeId) {
                             .setValue(setting.value())
                             .setSource(ConfigMessages.source(setting.source())));
         }
-        finding.measures()
-                .forEach(
-                        (measure, value) -> {
-                            var _ =
-                                    switch (measure) {
-                                        case RECORDS -> message.setRecords(value);
-                                        case OFFSET -> message.setOffset(value);
-                                        case DURATION_MS -> message.setDurationMs(value);
-                                        case REPLICAS_NEEDED ->
-                                                message.setReplicasNeeded(Math.toIntExact(value));
-                                    };
-                        });
+        for (var measure : finding.measures().entrySet()) {
+            long value = measure.getValue();
+            switch (measure.getKey()) {
+                case RECORDS -> message.setRecords(value);
+                case OFFSET -> message.setOffset(value);
+                case DURATION_MS -> message.setDurationMs(value);
+                case REPLICAS_NEEDED -> message.setReplicasNeeded(Math.toIntExact(value));
+            }
+        }
         return message.build();
     }
 

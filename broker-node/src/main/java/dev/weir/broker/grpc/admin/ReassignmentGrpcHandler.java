@@ -30,6 +30,7 @@ import dev.weir.broker.security.RequestedTopic;
 import io.grpc.stub.StreamObserver;
 
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -54,18 +55,11 @@ public final class ReassignmentGrpcHandler
     public void reassignPartitions(
             ReassignPartitionsRequest request,
             StreamObserver<ReassignPartitionsResponse> observer) {
-        calls.execute(observer, caller -> reassign(request, caller));
-    }
 
-    private CompletionStage<ReassignPartitionsResponse> reassign(
-            ReassignPartitionsRequest request, RequestContext caller) {
-        var targets = new ArrayList<ReassignmentService.Target>();
-        for (var each : request.getPartitionsList()) {
-            var partition = partition(each.getTopic(), each.getPartition());
-            targets.add(new ReassignmentService.Target(partition, each.getTargetReplicasList()));
-        }
-        var result = reassignments.reassign(targets, request.getValidateOnly(), caller);
-        return result.thenApply(
+        calls.execute(
+                observer,
+                caller ->
+                        reassignments.reassign(targets(request), request.getValidateOnly(), caller),
                 planned ->
                         ReassignPartitionsResponse.newBuilder()
                                 .setPlan(ReassignmentMessages.plan(planned.plan()))
@@ -115,26 +109,22 @@ public final class ReassignmentGrpcHandler
                         .<RequestedTopic>map(RequestedTopic.ByName::new);
         calls.execute(
                 observer,
-                caller ->
-                        reassignments.list(topic, caller).thenApply(ReassignmentMessages::listing));
+                caller -> reassignments.list(topic, caller),
+                ReassignmentMessages::listing);
     }
 
     @Override
     public void changeReplicationFactor(
             ChangeReplicationFactorRequest request,
             StreamObserver<ChangeReplicationFactorResponse> observer) {
-        calls.execute(observer, caller -> changeFactor(request, caller));
-    }
-
-    private CompletionStage<ChangeReplicationFactorResponse> changeFactor(
-            ChangeReplicationFactorRequest request, RequestContext caller) {
-        var result =
-                reassignments.changeReplicationFactor(
-                        TopicRefs.key(request.getTopic()),
-                        request.getReplicationFactor(),
-                        request.getValidateOnly(),
-                        caller);
-        return result.thenApply(
+        calls.execute(
+                observer,
+                caller ->
+                        reassignments.changeReplicationFactor(
+                                TopicRefs.key(request.getTopic()),
+                                request.getReplicationFactor(),
+                                request.getValidateOnly(),
+                                caller),
                 planned ->
                         ChangeReplicationFactorResponse.newBuilder()
                                 .setPlan(ReassignmentMessages.plan(planned.plan()))
@@ -145,13 +135,9 @@ public final class ReassignmentGrpcHandler
     @Override
     public void balanceCluster(
             BalanceClusterRequest request, StreamObserver<BalanceClusterResponse> observer) {
-        calls.execute(observer, caller -> balance(request, caller));
-    }
-
-    private CompletionStage<BalanceClusterResponse> balance(
-            BalanceClusterRequest request, RequestContext caller) {
-        var result = reassignments.balance(request.getValidateOnly(), caller);
-        return result.thenApply(
+        calls.execute(
+                observer,
+                caller -> reassignments.balance(request.getValidateOnly(), caller),
                 planned ->
                         BalanceClusterResponse.newBuilder()
                                 .setPlan(ReassignmentMessages.plan(planned.plan()))
@@ -165,26 +151,21 @@ public final class ReassignmentGrpcHandler
         calls.execute(
                 observer,
                 caller ->
-                        decommissions
-                                .advance(
-                                        request.getNodeId(),
-                                        request.getValidateOnly(),
-                                        request.getResumeOnly(),
-                                        caller)
-                                .thenApply(ReassignmentMessages::decommission));
+                        decommissions.advance(
+                                request.getNodeId(),
+                                request.getValidateOnly(),
+                                request.getResumeOnly(),
+                                caller),
+                ReassignmentMessages::decommission);
     }
 
     @Override
     public void cancelDecommission(
             CancelDecommissionRequest request,
             StreamObserver<CancelDecommissionResponse> observer) {
-        calls.execute(observer, caller -> cancel(request, caller));
-    }
-
-    private CompletionStage<CancelDecommissionResponse> cancel(
-            CancelDecommissionRequest request, RequestContext caller) {
-        var result = decommissions.cancel(request.getNodeId(), caller);
-        return result.thenApply(
+        calls.execute(
+                observer,
+                caller -> decommissions.cancel(request.getNodeId(), caller),
                 cancelled ->
                         CancelDecommissionResponse.newBuilder()
                                 .setCancelledPartitions(cancelled.partitions())
@@ -196,5 +177,14 @@ public final class ReassignmentGrpcHandler
 
     private static RequestedPartition partition(TopicRef topic, int number) {
         return new RequestedPartition(TopicRefs.key(topic), number);
+    }
+
+    private static List<ReassignmentService.Target> targets(ReassignPartitionsRequest request) {
+        var targets = new ArrayList<ReassignmentService.Target>();
+        for (var each : request.getPartitionsList()) {
+            var partition = partition(each.getTopic(), each.getPartition());
+            targets.add(new ReassignmentService.Target(partition, each.getTargetReplicasList()));
+        }
+        return targets;
     }
 }

@@ -14,22 +14,15 @@ import dev.weir.api.v1.SearchTopicsRequest;
 import dev.weir.api.v1.SearchTopicsResponse;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.health.HealthService;
-import dev.weir.broker.routing.NodeInfoClient;
-import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.status.ClusterStatusService;
 import dev.weir.broker.status.GroupSearch;
+import dev.weir.broker.status.SearchQuery;
 import dev.weir.broker.status.TopicSearch;
+import dev.weir.broker.status.wire.ListChangesCodec;
 
 import io.grpc.stub.StreamObserver;
-
-import java.util.Iterator;
-import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 
 /// Implements the `weir.v1.ClusterStatusService` gRPC API: node descriptions, topic and group
 /// searches, group lag, and the history of metadata changes.
@@ -42,29 +35,19 @@ public final class ClusterStatusGrpcHandler
 
     private final ClusterStatusService statusService;
     private final HealthService health;
-    private final NodeInfoClient nodeClient;
     private final UnaryCallExecutor calls;
 
-    /// Creates the handler.
-    ///
-    /// @param nodeClient forwards history requests to a quorum voter
     public ClusterStatusGrpcHandler(
-            ClusterStatusService statusService,
-            HealthService health,
-            NodeInfoClient nodeClient,
-            UnaryCallExecutor calls) {
+            ClusterStatusService statusService, HealthService health, UnaryCallExecutor calls) {
         this.health = health;
         this.statusService = statusService;
-        this.nodeClient = nodeClient;
         this.calls = calls;
     }
 
     @Override
     public void describeNodes(
             DescribeNodesRequest request, StreamObserver<DescribeNodesResponse> responseObserver) {
-        calls.execute(
-                responseObserver,
-                caller -> health.nodes(caller).thenApply(ClusterStatusMessages::nodes));
+        calls.execute(responseObserver, health::nodes, ClusterStatusMessages::nodes);
     }
 
     @Override
@@ -72,25 +55,8 @@ public final class ClusterStatusGrpcHandler
             SearchTopicsRequest request, StreamObserver<SearchTopicsResponse> responseObserver) {
         calls.execute(
                 responseObserver,
-                caller -> {
-                    var query =
-                            new TopicSearch.Query(
-                                    request.getNameContains(),
-                                    enumValue(
-                                            TopicSearch.Filter.values(),
-                                            request.getFilterValue(),
-                                            "filter"),
-                                    enumValue(
-                                            TopicSearch.Order.values(),
-                                            request.getOrderValue(),
-                                            "order"),
-                                    request.getAscending(),
-                                    requireNonNegative("skip", request.getSkip()),
-                                    limit(request.getMax(), DEFAULT_ROWS));
-                    return statusService
-                            .topics(query, caller)
-                            .thenApply(ClusterStatusMessages::topics);
-                });
+                caller -> statusService.topics(query(request), caller),
+                ClusterStatusMessages::topics);
     }
 
     @Override
@@ -98,25 +64,8 @@ public final class ClusterStatusGrpcHandler
             SearchGroupsRequest request, StreamObserver<SearchGroupsResponse> responseObserver) {
         calls.execute(
                 responseObserver,
-                caller -> {
-                    var query =
-                            new GroupSearch.Query(
-                                    request.getNameContains(),
-                                    enumValue(
-                                            GroupSearch.Filter.values(),
-                                            request.getFilterValue(),
-                                            "filter"),
-                                    enumValue(
-                                            GroupSearch.Order.values(),
-                                            request.getOrderValue(),
-                                            "order"),
-                                    request.getAscending(),
-                                    requireNonNegative("skip", request.getSkip()),
-                                    limit(request.getMax(), DEFAULT_ROWS));
-                    return statusService
-                            .groups(query, caller)
-                            .thenApply(ClusterStatusMessages::groups);
-                });
+                caller -> statusService.groups(query(request), caller),
+                ClusterStatusMessages::groups);
     }
 
     @Override
@@ -125,10 +74,8 @@ public final class ClusterStatusGrpcHandler
             StreamObserver<DescribeGroupProgressResponse> responseObserver) {
         calls.execute(
                 responseObserver,
-                caller ->
-                        statusService
-                                .group(request.getGroup(), caller)
-                                .thenApply(ClusterStatusMessages::progress));
+                caller -> statusService.group(request.getGroup(), caller),
+                ClusterStatusMessages::progress);
     }
 
     @Override
@@ -136,58 +83,39 @@ public final class ClusterStatusGrpcHandler
             ListChangesRequest request, StreamObserver<ListChangesResponse> responseObserver) {
         calls.execute(
                 responseObserver,
-                caller -> {
-                    var query =
-                            new ClusterStatusService.ChangeQuery(
-                                    request.hasBeforeOffset()
-                                            ? request.getBeforeOffset()
-                                            : Long.MAX_VALUE,
-                                    limit(request.getMax(), DEFAULT_CHANGES),
-                                    request.getText(),
-                                    request.getUserInitiatedOnly(),
-                                    request.hasUntilMs() ? request.getUntilMs() : Long.MAX_VALUE);
-                    return statusService
-                            .changes(query, caller)
-                            .thenCompose(
-                                    found ->
-                                            found.isPresent()
-                                                    ? CompletableFuture.completedStage(
-                                                            ClusterStatusMessages.changes(
-                                                                    found.get()))
-                                                    : forwardToVoter(request, caller));
-                });
+                caller -> statusService.changes(query(request), caller),
+                ListChangesCodec::response);
     }
 
-    /// Forwards the request to a voter, because only voters store the metadata history.
-    private CompletionStage<ListChangesResponse> forwardToVoter(
-            ListChangesRequest request, RequestContext caller) {
-        var voters = caller.isForwarded() ? List.<Integer>of() : statusService.voters();
-        return queryVoters(voters.iterator(), request, caller);
+    private static SearchQuery<TopicSearch.Filter, TopicSearch.Order> query(
+            SearchTopicsRequest request) {
+        return new SearchQuery<>(
+                request.getNameContains(),
+                enumValue(TopicSearch.Filter.values(), request.getFilterValue(), "filter"),
+                enumValue(TopicSearch.Order.values(), request.getOrderValue(), "order"),
+                request.getAscending(),
+                requireNonNegative("skip", request.getSkip()),
+                limit(request.getMax(), DEFAULT_ROWS));
     }
 
-    private CompletionStage<ListChangesResponse> queryVoters(
-            Iterator<Integer> voters, ListChangesRequest request, RequestContext caller) {
-        if (!voters.hasNext()) {
-            return CompletableFuture.failedStage(
-                    new ApiException(
-                            ApiError.of(
-                                    ErrorReason.NO_CONTROLLER,
-                                    "cannot read the metadata history: it is stored only on quorum"
-                                            + " voters, and none responded")));
-        }
-        return nodeClient
-                .query(
-                        voters.next(),
-                        caller,
-                        (node, observer) ->
-                                ClusterStatusServiceGrpc.newStub(node)
-                                        .listChanges(request, observer),
-                        (ListChangesResponse response) -> response)
-                .thenCompose(
-                        (Optional<ListChangesResponse> found) ->
-                                found.<CompletionStage<ListChangesResponse>>map(
-                                                CompletableFuture::completedStage)
-                                        .orElseGet(() -> queryVoters(voters, request, caller)));
+    private static SearchQuery<GroupSearch.Filter, GroupSearch.Order> query(
+            SearchGroupsRequest request) {
+        return new SearchQuery<>(
+                request.getNameContains(),
+                enumValue(GroupSearch.Filter.values(), request.getFilterValue(), "filter"),
+                enumValue(GroupSearch.Order.values(), request.getOrderValue(), "order"),
+                request.getAscending(),
+                requireNonNegative("skip", request.getSkip()),
+                limit(request.getMax(), DEFAULT_ROWS));
+    }
+
+    private static ClusterStatusService.ChangeQuery query(ListChangesRequest request) {
+        return new ClusterStatusService.ChangeQuery(
+                request.hasBeforeOffset() ? request.getBeforeOffset() : Long.MAX_VALUE,
+                limit(request.getMax(), DEFAULT_CHANGES),
+                request.getText(),
+                request.getUserInitiatedOnly(),
+                request.hasUntilMs() ? request.getUntilMs() : Long.MAX_VALUE);
     }
 
     /// Maps a protobuf enum number to the constant with that ordinal. `ClusterStatusApiTest` checks

@@ -1,12 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc.status;
 
-import dev.weir.api.v1.ChangeAuthor;
 import dev.weir.api.v1.DescribeGroupProgressResponse;
 import dev.weir.api.v1.DescribeNodesResponse;
 import dev.weir.api.v1.GroupRow;
-import dev.weir.api.v1.HistoryEntry;
-import dev.weir.api.v1.ListChangesResponse;
 import dev.weir.api.v1.NodeDescription;
 import dev.weir.api.v1.PartitionProgress;
 import dev.weir.api.v1.ProgressSample;
@@ -16,10 +13,11 @@ import dev.weir.api.v1.TopicRow;
 import dev.weir.broker.group.wire.GroupDescriptionMessages;
 import dev.weir.broker.grpc.admin.MetadataImageMessages;
 import dev.weir.broker.health.HealthService;
-import dev.weir.broker.status.ClusterStatusService;
 import dev.weir.broker.status.GroupSearch;
+import dev.weir.broker.status.SearchQuery;
 import dev.weir.broker.status.TopicSearch;
 import dev.weir.broker.status.core.LagTrend;
+import dev.weir.broker.status.wire.NodeStatusCodec;
 
 /// Converts the results of cluster status queries (nodes, topics, groups, metadata changes) to
 /// protobuf responses.
@@ -34,13 +32,13 @@ final class ClusterStatusMessages {
     }
 
     private static NodeDescription node(HealthService.Node node) {
-        var registration = node.state().registration();
+        var registration = node.registration();
         var message =
                 NodeDescription.newBuilder()
-                        .setNodeId(node.state().nodeId())
+                        .setNodeId(registration.nodeId())
                         .setAddress(registration.clientEndpoint().toString())
                         .setRack(registration.rack().orElse(""))
-                        .setServing(!node.state().isFenced())
+                        .setServing(!node.isFenced())
                         .setMembership(MetadataImageMessages.membership(node.membership()))
                         .setController(node.isController())
                         .setVoter(node.isVoter())
@@ -52,37 +50,25 @@ final class ClusterStatusMessages {
             message.setStopRisk(node.stopRisk().describe());
         }
         node.fencedSinceMs().ifPresent(message::setFencedSinceMs);
-        node.process()
-                .ifPresent(
-                        process -> {
-                            message.setVersion(process.version()).setStartedMs(process.startedMs());
-                            process.directories()
-                                    .forEach(
-                                            each ->
-                                                    message.addDirectories(
-                                                            NodeReportMessages.directory(each)));
-                            process.traffic()
-                                    .forEach(
-                                            each ->
-                                                    message.addTraffic(
-                                                            NodeReportMessages.traffic(each)));
-                        });
+        if (node.process().isPresent()) {
+            var process = node.process().get();
+            message.setVersion(process.version()).setStartedMs(process.startedMs());
+            process.directories()
+                    .forEach(each -> message.addDirectories(NodeStatusCodec.directory(each)));
+            process.traffic().forEach(each -> message.addTraffic(NodeStatusCodec.traffic(each)));
+        }
         return message.build();
     }
 
     static SearchTopicsResponse topics(TopicSearch.Result result) {
         var response =
                 SearchTopicsResponse.newBuilder()
-                        .setMatches(result.matches())
+                        .setMatches(result.page().matches())
+                        .putAllCountsByFilter(result.page().countsByFilter())
                         .setTotalTopics(result.totalTopics())
                         .setTotalPartitions(result.totalPartitions())
                         .setTotalBytes(result.totalBytes());
-        for (var filter : TopicSearch.Filter.values()) {
-            response.putCountsByFilter(
-                    response.getCountsByFilterCount(),
-                    result.countsByFilter().getOrDefault(filter, 0));
-        }
-        for (var row : result.rows()) {
+        for (var row : result.page().rows()) {
             var message =
                     TopicRow.newBuilder()
                             .setName(row.name())
@@ -100,13 +86,11 @@ final class ClusterStatusMessages {
         return response.build();
     }
 
-    static SearchGroupsResponse groups(GroupSearch.Result result) {
-        var response = SearchGroupsResponse.newBuilder().setMatches(result.matches());
-        for (var filter : GroupSearch.Filter.values()) {
-            response.putCountsByFilter(
-                    response.getCountsByFilterCount(),
-                    result.countsByFilter().getOrDefault(filter, 0));
-        }
+    static SearchGroupsResponse groups(SearchQuery.Page<GroupSearch.Row> result) {
+        var response =
+                SearchGroupsResponse.newBuilder()
+                        .setMatches(result.matches())
+                        .putAllCountsByFilter(result.countsByFilter());
         result.rows().forEach(row -> response.addGroups(group(row)));
         return response.build();
     }
@@ -169,29 +153,5 @@ final class ClusterStatusMessages {
     /// Returns the rate of increase. A decrease, such as after an offset reset, counts as 0.
     private static long perSecond(long now, long previous, long ms) {
         return Math.max(0, now - previous) * 1_000 / ms;
-    }
-
-    static ListChangesResponse changes(ClusterStatusService.ChangePage changes) {
-        var response = ListChangesResponse.newBuilder().setEarliestOffset(changes.earliestOffset());
-        for (var change : changes.changes()) {
-            var message =
-                    HistoryEntry.newBuilder()
-                            .setMetadataOffset(change.offset())
-                            .setTimeMs(change.timeMs())
-                            .setText(change.description().text())
-                            .setDetail(change.description().detail())
-                            .addAllTopics(change.description().topics())
-                            .addAllNodes(change.description().nodes());
-            change.author()
-                    .ifPresent(
-                            author ->
-                                    message.setAuthor(
-                                            ChangeAuthor.newBuilder()
-                                                    .setPrincipal(author.principal())
-                                                    .setHost(author.host())
-                                                    .setProtocol(author.protocol())));
-            response.addChanges(message);
-        }
-        return response.build();
     }
 }

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/// The gRPC handlers for cluster status. [ClusterStatusGrpcHandler] serves clients.
-/// [NodeStatusGrpcHandler] serves this node's status report to other nodes, and
-/// [RemoteNodeReporter] requests theirs.
+/// The gRPC handler for cluster status, [ClusterStatusGrpcHandler], and its responses.
 @NullMarked
 package dev.weir.broker.grpc.status;
 

@@ -4,6 +4,9 @@ package dev.weir.broker.explain.core;
 /// The machine-readable type of a [Finding] that `weir explain` reports. `explain.proto` defines
 /// the same names and documents each one.
 public enum FindingCode {
+    /// A code of a newer node that this version does not know.
+    UNSPECIFIED,
+
     HEALTHY,
     NO_CONTROLLER,
     NO_LEADER_ONE_NEEDED,

@@ -5,8 +5,8 @@
 /// points are [PartitionFindings], [RecordFindings] and [GroupFindings]. [ChangeDescription]
 /// describes entries of the metadata history.
 ///
-/// This package must not depend on partitions, logs or a wire protocol. `ExplainGrpcHandler`
-/// collects the facts and sends the findings.
+/// This package must not depend on partitions, logs or a wire protocol. `ExplainService` collects
+/// the facts.
 @NullMarked
 package dev.weir.broker.explain.core;
 

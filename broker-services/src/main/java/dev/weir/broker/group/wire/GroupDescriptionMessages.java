@@ -83,7 +83,7 @@ public final class GroupDescriptionMessages {
 
     /// Converts a remote coordinator's response. The result has no log bounds, which come from the
     /// partition leaders.
-    static GroupDetails fromMessage(DescribeGroupResponse group) {
+    public static GroupDetails fromMessage(DescribeGroupResponse group) {
         return new GroupDetails(
                 group.getGroup(),
                 state(group.getState()),

@@ -15,6 +15,7 @@ import java.util.Optional;
 /// @param findings sorted with those that need an operator first, then by severity
 /// @param notices planned operations and recommended steps; empty if the evaluating node's metadata
 ///   may be out of date
+/// @param nodeId the evaluating node
 /// @param metadataOffset the offset of the image that was evaluated
 /// @param quorum empty if no active controller responded
 /// @param counts empty if the evaluating node's metadata may be out of date
@@ -26,6 +27,7 @@ public record ClusterHealth(
         String detail,
         List<ClusterFinding> findings,
         List<ClusterNotice> notices,
+        int nodeId,
         long metadataOffset,
         Optional<QuorumHealth> quorum,
         Optional<Counts> counts,

@@ -129,6 +129,7 @@ public final class HealthEvaluator {
                 isMetadataCurrent
                         ? ClusterNotices.of(facts, reassigning - reassignments.blocked())
                         : List.of(),
+                facts.nodeId(),
                 facts.image().offset(),
                 quorum,
                 isMetadataCurrent ? Optional.of(counts) : Optional.empty(),

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.grpc.admin;
+package dev.weir.broker.admin.wire;
 
 import com.google.protobuf.ByteString;
 
+import dev.weir.api.internal.v1.ReadIntactResponse;
 import dev.weir.api.internal.v1.RebuildReplicaRequest;
 import dev.weir.api.internal.v1.SalvagePiece;
 import dev.weir.api.internal.v1.SalvagedPartition;
@@ -18,11 +19,13 @@ import dev.weir.log.salvage.OffsetRange;
 import dev.weir.log.salvage.SalvagePlan;
 import dev.weir.replica.ReplicaSalvage;
 
+import java.nio.ByteBuffer;
+
 /// Converts the scan results and plans of a partition salvage (rebuilding a replica from the intact
 /// parts of corrupt ones) to and from protobuf messages.
-final class SalvageMessages {
+public final class SalvageCodec {
 
-    private SalvageMessages() {}
+    private SalvageCodec() {}
 
     static SalvagedPartition partition(TopicIdPartition id) {
         return SalvagedPartition.newBuilder()
@@ -31,7 +34,7 @@ final class SalvageMessages {
                 .build();
     }
 
-    static TopicIdPartition partition(SalvagedPartition message) {
+    public static TopicIdPartition partition(SalvagedPartition message) {
         return TopicIdPartition.validated(
                 TopicRefs.id(message.getTopicId()), message.getPartition());
     }
@@ -43,11 +46,11 @@ final class SalvageMessages {
                 .build();
     }
 
-    static OffsetRange range(dev.weir.api.v1.OffsetRange message) {
+    public static OffsetRange range(dev.weir.api.v1.OffsetRange message) {
         return new OffsetRange(message.getStartOffset(), message.getEndOffset());
     }
 
-    static ScanReplicaResponse scan(ReplicaSalvage.Scan scan) {
+    public static ScanReplicaResponse scan(ReplicaSalvage.Scan scan) {
         var response = ScanReplicaResponse.newBuilder().setHasLostData(scan.hasLostData());
         for (var log : scan.logs()) {
             response.addLogs(
@@ -56,8 +59,7 @@ final class SalvageMessages {
                             .setStartOffset(log.startOffset())
                             .setKnownEndOffset(log.knownEndOffset())
                             .setEpochHistory(ByteString.copyFrom(log.epochs().encode()))
-                            .addAllIntact(
-                                    log.intact().stream().map(SalvageMessages::range).toList()));
+                            .addAllIntact(log.intact().stream().map(SalvageCodec::range).toList()));
         }
         return response.build();
     }
@@ -65,7 +67,7 @@ final class SalvageMessages {
     static ReplicaSalvage.Scan scan(ScanReplicaResponse response) {
         return new ReplicaSalvage.Scan(
                 response.getHasLostData(),
-                response.getLogsList().stream().map(SalvageMessages::log).toList());
+                response.getLogsList().stream().map(SalvageCodec::log).toList());
     }
 
     private static IntactOffsetsSummary log(ScannedLog log) {
@@ -74,7 +76,7 @@ final class SalvageMessages {
                 log.getStartOffset(),
                 log.getKnownEndOffset(),
                 LeaderEpochHistory.decode(log.getEpochHistory().asReadOnlyByteBuffer()),
-                log.getIntactList().stream().map(SalvageMessages::range).toList());
+                log.getIntactList().stream().map(SalvageCodec::range).toList());
     }
 
     static RebuildReplicaRequest rebuild(TopicIdPartition id, int leaderEpoch, SalvagePlan plan) {
@@ -96,7 +98,7 @@ final class SalvageMessages {
         return request.build();
     }
 
-    static SalvagePlan plan(RebuildReplicaRequest request) {
+    public static SalvagePlan plan(RebuildReplicaRequest request) {
         return new SalvagePlan(
                 request.getNodeId(),
                 request.getStartOffset(),
@@ -112,15 +114,21 @@ final class SalvageMessages {
                         .toList());
     }
 
-    static SalvagePartitionResponse response(SalvageService.Result result) {
+    public static SalvagePartitionResponse response(SalvageService.Result result) {
         var plan = result.plan();
         return SalvagePartitionResponse.newBuilder()
                 .setNodeId(plan.nodeId())
                 .setLogStartOffset(plan.startOffset())
                 .setNextOffset(plan.endOffset())
-                .addAllLost(plan.lostRanges().stream().map(SalvageMessages::range).toList())
+                .addAllLost(plan.lostRanges().stream().map(SalvageCodec::range).toList())
                 .setSkippedOffsets(plan.skippedOffsets())
                 .addAllUnavailableNodes(result.unavailableNodes())
+                .build();
+    }
+
+    public static ReadIntactResponse batches(ByteBuffer batches) {
+        return ReadIntactResponse.newBuilder()
+                .setRecordBatches(ByteString.copyFrom(batches))
                 .build();
     }
 }

@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc.admin;
+
+import dev.weir.api.internal.v1.EstimateDeletionRequest;
+import dev.weir.api.internal.v1.EstimateDeletionResponse;
+import dev.weir.api.internal.v1.ListTimestampsRequest;
+import dev.weir.api.internal.v1.ListTimestampsResponse;
+import dev.weir.api.internal.v1.NodeStatusServiceGrpc;
+import dev.weir.api.internal.v1.NodeStorageServiceGrpc;
+import dev.weir.api.internal.v1.NodeUsageServiceGrpc;
+import dev.weir.api.internal.v1.PingRequest;
+import dev.weir.api.internal.v1.PingResponse;
+import dev.weir.api.internal.v1.ReadIntactRequest;
+import dev.weir.api.internal.v1.ReadIntactResponse;
+import dev.weir.api.internal.v1.ReadUsageRequest;
+import dev.weir.api.internal.v1.ReadUsageResponse;
+import dev.weir.api.internal.v1.RebuildReplicaRequest;
+import dev.weir.api.internal.v1.RebuildReplicaResponse;
+import dev.weir.api.internal.v1.ReplicaSalvageServiceGrpc;
+import dev.weir.api.internal.v1.ReportRequest;
+import dev.weir.api.internal.v1.ReportResponse;
+import dev.weir.api.internal.v1.SalvagedPartition;
+import dev.weir.api.internal.v1.ScanReplicaResponse;
+import dev.weir.api.v1.DeleteOrphanedPartitionsRequest;
+import dev.weir.api.v1.DeleteOrphanedPartitionsResponse;
+import dev.weir.broker.admin.NodeStorageService;
+import dev.weir.broker.admin.SalvageService;
+import dev.weir.broker.admin.wire.NodeStorageCodec;
+import dev.weir.broker.admin.wire.SalvageCodec;
+import dev.weir.broker.grpc.UnaryCallExecutor;
+import dev.weir.broker.reassignment.ReassignmentService;
+import dev.weir.broker.reassignment.wire.NodeUsageCodec;
+import dev.weir.broker.status.ClusterStatusService;
+import dev.weir.broker.status.wire.NodeStatusCodec;
+import dev.weir.replica.ReplicaSalvage;
+
+import io.grpc.ServerServiceDefinition;
+import io.grpc.stub.StreamObserver;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.IntFunction;
+
+/// Implements the internal gRPC services through which other nodes read this node's status and disk
+/// usage, manage its orphaned partitions and salvage its replicas. Thread-safe.
+///
+/// @param statusCalls runs the status and usage calls
+/// @param adminCalls runs the storage and salvage calls
+public record InternalAdminGrpcHandler(
+        ClusterStatusService status,
+        ReassignmentService reassignments,
+        NodeStorageService storage,
+        SalvageService salvage,
+        UnaryCallExecutor statusCalls,
+        UnaryCallExecutor adminCalls)
+        implements NodeStatusServiceGrpc.AsyncService,
+                NodeUsageServiceGrpc.AsyncService,
+                NodeStorageServiceGrpc.AsyncService,
+                ReplicaSalvageServiceGrpc.AsyncService {
+
+    /// Returns the services for the internal listener.
+    public List<ServerServiceDefinition> bindServices() {
+        return List.of(
+                NodeStatusServiceGrpc.bindService(this),
+                NodeUsageServiceGrpc.bindService(this),
+                NodeStorageServiceGrpc.bindService(this),
+                ReplicaSalvageServiceGrpc.bindService(this));
+    }
+
+    /// Responds on the network thread, so that a busy pool does not make the node seem unreachable.
+    @Override
+    public void ping(PingRequest request, StreamObserver<PingResponse> observer) {
+        new UnaryCallExecutor(statusCalls.api(), Runnable::run, statusCalls.resources())
+                .execute(
+                        observer,
+                        caller -> CompletableFuture.completedStage(status.ping(caller)),
+                        node ->
+                                PingResponse.newBuilder()
+                                        .setNodeId(node.nodeId())
+                                        .setMetadataOffset(node.metadataOffset())
+                                        .build());
+    }
+
+    @Override
+    public void report(ReportRequest request, StreamObserver<ReportResponse> observer) {
+        statusCalls.execute(observer, status::localReport, NodeStatusCodec::write);
+    }
+
+    @Override
+    public void listTimestamps(
+            ListTimestampsRequest request, StreamObserver<ListTimestampsResponse> observer) {
+        statusCalls.execute(
+                observer,
+                caller -> status.localTimestamps(NodeStatusCodec.positions(request), caller),
+                times -> ListTimestampsResponse.newBuilder().addAllTimestampsMs(times).build());
+    }
+
+    @Override
+    public void readUsage(ReadUsageRequest request, StreamObserver<ReadUsageResponse> observer) {
+        statusCalls.execute(
+                observer,
+                caller -> reassignments.localUsage(NodeUsageCodec.topicIds(request), caller),
+                NodeUsageCodec::response);
+    }
+
+    @Override
+    public void estimateDeletion(
+            EstimateDeletionRequest request, StreamObserver<EstimateDeletionResponse> observer) {
+        adminCalls.execute(
+                observer,
+                caller -> storage.estimateLocally(NodeStorageCodec.queries(request), caller),
+                NodeStorageCodec::response);
+    }
+
+    @Override
+    public void deleteOrphanedPartitions(
+            DeleteOrphanedPartitionsRequest request,
+            StreamObserver<DeleteOrphanedPartitionsResponse> observer) {
+        adminCalls.execute(
+                observer,
+                caller ->
+                        storage.orphans(
+                                request.getNodeId(),
+                                NodeStorageCodec.topicIds(request),
+                                request.getAllowDeletion(),
+                                caller),
+                NodeStorageCodec::orphans);
+    }
+
+    @Override
+    public void scanReplica(
+            SalvagedPartition request, StreamObserver<ScanReplicaResponse> observer) {
+        salvage(request, observer, (replica, _) -> replica.scan(), SalvageCodec::scan);
+    }
+
+    @Override
+    public void readIntact(ReadIntactRequest request, StreamObserver<ReadIntactResponse> observer) {
+        salvage(
+                request.getPartition(),
+                observer,
+                (replica, _) ->
+                        replica.read(
+                                request.getDirectory(), SalvageCodec.range(request.getRange())),
+                SalvageCodec::batches);
+    }
+
+    @Override
+    public void rebuildReplica(
+            RebuildReplicaRequest request, StreamObserver<RebuildReplicaResponse> observer) {
+        salvage(
+                request.getPartition(),
+                observer,
+                (replica, others) ->
+                        replica.rebuild(
+                                request.getLeaderEpoch(), SalvageCodec.plan(request), others),
+                _ -> RebuildReplicaResponse.getDefaultInstance());
+    }
+
+    private <A, T> void salvage(
+            SalvagedPartition partition,
+            StreamObserver<T> observer,
+            BiFunction<ReplicaSalvage, IntFunction<ReplicaSalvage>, CompletableFuture<A>> step,
+            Function<A, T> encoder) {
+        adminCalls.execute(
+                observer,
+                caller -> salvage.onLocalReplica(SalvageCodec.partition(partition), caller, step),
+                encoder);
+    }
+}

@@ -1,0 +1,287 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.api;
+
+import static dev.weir.broker.api.TestApiClient.topic;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.weir.api.v1.AlterConfigsRequest;
+import dev.weir.api.v1.ClusterStatusServiceGrpc;
+import dev.weir.api.v1.CommitOffsetsRequest;
+import dev.weir.api.v1.DecommissionNodeRequest;
+import dev.weir.api.v1.DescribeGroupProgressRequest;
+import dev.weir.api.v1.DescribeTopicRequest;
+import dev.weir.api.v1.ExplainGroupRequest;
+import dev.weir.api.v1.ExplainPartitionRequest;
+import dev.weir.api.v1.ExplainRecordRequest;
+import dev.weir.api.v1.ExplainServiceGrpc;
+import dev.weir.api.v1.GroupRow;
+import dev.weir.api.v1.GroupServiceGrpc;
+import dev.weir.api.v1.ListChangesRequest;
+import dev.weir.api.v1.ReassignmentServiceGrpc;
+import dev.weir.api.v1.SearchGroupsRequest;
+import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.admin.wire.NodeStorageCodec;
+import dev.weir.broker.admin.wire.RemoteReplicaSalvage;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.error.TopicErrors;
+import dev.weir.broker.net.PeerClient;
+import dev.weir.broker.net.TopicRefs;
+import dev.weir.broker.reassignment.wire.NodeUsageCodec;
+import dev.weir.broker.security.Authorizer;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.TestCallers;
+import dev.weir.broker.status.wire.NodeStatusCodec;
+import dev.weir.common.TopicIdPartition;
+
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/// Tests the status, explain and reassignment APIs, and the RPCs between nodes behind them, for a
+/// caller who may not describe the topics and groups whose names begin with `secret`. Node 4 is an
+/// observer, which asks a voter for the metadata history.
+@Tag("long")
+class StatusAuthorizationTest {
+    private static final RequestContext ADMIN =
+            TestCallers.client("admin", RequestContext.NO_DEADLINE);
+    private static final RequestContext VIEWER =
+            TestCallers.client("viewer", RequestContext.NO_DEADLINE);
+    private static final RequestContext STRANGER =
+            TestCallers.client("stranger", RequestContext.NO_DEADLINE);
+
+    private static volatile boolean hidesSecrets;
+    private static ThreeNodeCluster cluster;
+    private static ManagedChannel internal;
+    private static PeerClient peers;
+
+    private static boolean allows(RequestContext caller, Authorizer.Action action) {
+        boolean isPublic = !action.resource().toString().contains("=secret");
+        return switch (caller.principal().name()) {
+            case "admin" -> true;
+            case "stranger" -> false;
+            case "viewer" -> isPublic && action.operation() == Authorizer.Operation.DESCRIBE;
+            default -> isPublic || !hidesSecrets;
+        };
+    }
+
+    @BeforeAll
+    static void start(@TempDir Path directory) {
+        cluster = ThreeNodeCluster.start(directory, Map.of());
+        cluster.useAuthorizer(StatusAuthorizationTest::allows);
+        cluster.createTopic("open", 1);
+        cluster.createTopic("secret", 1);
+        cluster.createTopic("secret-deleted", 1);
+        cluster.deleteTopic("secret-deleted");
+        cluster.awaitMetadataSync();
+        var client = new TestApiClient(cluster.channel(1));
+        client.append(topic("open"), TestApiClient.batch("a", "b", "c"));
+        client.append(topic("secret"), TestApiClient.batch("a", "b", "c", "d", "e"));
+        for (var group : List.of("billing", "secret-group")) {
+            var commit = CommitOffsetsRequest.newBuilder().setGroup(group);
+            commit.addOffsetsBuilder().setTopic(topic("open")).setOffset(1);
+            commit.addOffsetsBuilder().setTopic(topic("secret")).setOffset(1);
+            GroupServiceGrpc.newBlockingStub(cluster.channel(1)).commitOffsets(commit.build());
+        }
+        cluster.startObserver(4, directory);
+        cluster.awaitMetadataSync();
+        internal =
+                NettyChannelBuilder.forAddress("127.0.0.1", cluster.internalAddress(1).port())
+                        .usePlaintext()
+                        .build();
+        peers = new PeerClient(_ -> Optional.of(internal));
+    }
+
+    @BeforeEach
+    void hideSecrets() {
+        hidesSecrets = true;
+    }
+
+    @AfterAll
+    static void stop() {
+        internal.shutdownNow();
+        cluster.close();
+    }
+
+    private static ClusterStatusServiceGrpc.ClusterStatusServiceBlockingStub status(int node) {
+        return ClusterStatusServiceGrpc.newBlockingStub(cluster.channel(node));
+    }
+
+    private static ExplainServiceGrpc.ExplainServiceBlockingStub explain(int node) {
+        return ExplainServiceGrpc.newBlockingStub(cluster.channel(node));
+    }
+
+    /// provectus/kafka-ui issue 3872: a page lacked the topics that the user was authorized for.
+    @Test
+    void historyIsFilteredBeforePagingAndAfterCaching() {
+        var newest =
+                ListChangesRequest.newBuilder()
+                        .setText(" topic ")
+                        .setUserInitiatedOnly(true)
+                        .setMax(1)
+                        .build();
+        hidesSecrets = false;
+        assertThat(status(4).listChanges(newest).getChanges(0).getText())
+                .endsWith("deleted topic secret-deleted");
+        hidesSecrets = true;
+
+        for (int node : List.of(1, 4)) {
+            var change = status(node).listChanges(newest).getChanges(0);
+            assertThat(change.getTopicsList()).containsExactly("open");
+            assertThat(change.getAuthor().getHost()).isEqualTo("127.0.0.1");
+            assertThat(status(node).listChanges(ListChangesRequest.getDefaultInstance()).toString())
+                    .doesNotContain("secret");
+        }
+    }
+
+    /// provectus/kafka-ui issue 1452: an account with access to only some topics got an error.
+    @Test
+    void groupsAreReportedWithTheLagOfVisibleTopicsOnly() {
+        var progress =
+                status(2)
+                        .describeGroupProgress(
+                                DescribeGroupProgressRequest.newBuilder()
+                                        .setGroup("billing")
+                                        .build());
+        var search = SearchGroupsRequest.newBuilder();
+
+        assertThat(progress.toString()).doesNotContain("secret");
+        assertThat(progress.getGroup().getLag()).isEqualTo(2);
+        assertThat(progress.getSamplesList()).isEmpty();
+        assertThat(status(2).searchGroups(search.build()).getGroupsList())
+                .extracting(GroupRow::getGroup)
+                .containsExactly("billing");
+        assertThat(status(2).searchGroups(search.setNameContains("secret").build()).getMatches())
+                .isZero();
+        for (int node = 1; node <= 4; node++) {
+            var explained =
+                    explain(node)
+                            .explainGroup(
+                                    ExplainGroupRequest.newBuilder().setGroup("billing").build());
+            assertThat(explained.toString()).contains("open-0 (2)").doesNotContain("secret");
+            assertThat(explained.getGroup().getPartitionsCount()).isOne();
+        }
+    }
+
+    @Test
+    void explanationIsTheSameOnEveryNode() {
+        var partition = ExplainPartitionRequest.newBuilder().setTopic(topic("open")).build();
+        var record = ExplainRecordRequest.newBuilder().setTopic(topic("open")).setOffset(1).build();
+        int leader = explain(4).explainPartition(partition).getPartition().getLeader();
+
+        assertThat(stableText(explain(4).explainPartition(partition)))
+                .isEqualTo(stableText(explain(leader).explainPartition(partition)));
+        assertThat(stableText(explain(4).explainRecord(record)))
+                .contains("record_count: 3")
+                .isEqualTo(stableText(explain(leader).explainRecord(record)));
+    }
+
+    /// Omits the fields that change with time.
+    private static String stableText(Object response) {
+        return response.toString()
+                .replaceAll(
+                        " *(lag_ms|duration_ms|metadata_offset|cause|durable_end_offset): .*\n",
+                        "");
+    }
+
+    @Test
+    void deletionPlanCountsHiddenPartitionsWithoutListingThem() {
+        var request =
+                AlterConfigsRequest.newBuilder().putSet("retention.ms", "1").setValidateOnly(true);
+        request.getScopeBuilder().setCluster(true);
+
+        var plan =
+                new TestApiClient(cluster.channel(4))
+                        .admin()
+                        .alterConfigs(request.build())
+                        .getDeletionPlan();
+
+        assertThat(plan.getTotalPartitions()).isEqualTo(plan.getPartitionsCount() + 1);
+        assertThat(plan.toString()).contains("open").doesNotContain("secret");
+    }
+
+    @Test
+    void decommissionPlanCountsHiddenPartitionsWithoutListingThem() {
+        var request = DecommissionNodeRequest.newBuilder().setNodeId(1).setValidateOnly(true);
+
+        var response =
+                ReassignmentServiceGrpc.newBlockingStub(cluster.channel(2))
+                        .decommissionNode(request.build());
+
+        assertThat(response.getPlan().getTotalPartitions())
+                .isEqualTo(response.getPlan().getPartitionsCount() + 1);
+        assertThat(response.toString()).doesNotContain("secret");
+    }
+
+    @Test
+    void unfilteredStateOfANodeRequiresPermissionForAllTopics() {
+        List<Function<RequestContext, CompletableFuture<?>>> calls =
+                List.of(
+                        caller -> NodeStatusCodec.callReport(peers, 1, caller),
+                        caller -> NodeStatusCodec.callTimestamps(peers, 1, caller, List.of()),
+                        caller -> NodeUsageCodec.call(peers, 1, caller, Set.of()),
+                        caller -> NodeStorageCodec.callEstimate(peers, 1, caller, List.of()));
+
+        for (var call : calls) {
+            assertDenied(call.apply(VIEWER));
+            call.apply(ADMIN).join();
+            call.apply(RequestContext.ofNode(2)).join();
+        }
+        assertDenied(NodeStatusCodec.callPing(peers, 1, STRANGER));
+    }
+
+    @Test
+    void orphansAreListedAndDeletedOnlyForAuthorizedPrincipals() {
+        assertDenied(NodeStorageCodec.callOrphans(peers, 1, STRANGER, Set.of(), false));
+        assertDenied(NodeStorageCodec.callOrphans(peers, 1, VIEWER, Set.of(), true));
+        assertThat(NodeStorageCodec.callOrphans(peers, 1, VIEWER, Set.of(), false).join())
+                .isEmpty();
+        assertThat(NodeStorageCodec.callOrphans(peers, 1, ADMIN, Set.of(), true).join()).isEmpty();
+    }
+
+    @Test
+    void replicaOfHiddenTopicCannotBeScanned() {
+        hidesSecrets = false;
+        var describe = DescribeTopicRequest.newBuilder().setTopic(topic("secret")).build();
+        var id =
+                TopicRefs.id(
+                        new TestApiClient(cluster.channel(1))
+                                .metadata()
+                                .describeTopic(describe)
+                                .getTopic()
+                                .getId());
+        hidesSecrets = true;
+
+        var replica =
+                new RemoteReplicaSalvage(
+                        peers, 1, new TopicIdPartition(id, 0), TestCallers.ANONYMOUS);
+
+        assertThatThrownBy(replica.scan()::join)
+                .cause()
+                .hasMessage(new ApiException(TopicErrors.unknown(id)).getMessage());
+    }
+
+    private static void assertDenied(CompletableFuture<?> call) {
+        assertThatThrownBy(call::join)
+                .cause()
+                .isInstanceOfSatisfying(
+                        ApiException.class,
+                        e -> assertThat(e.error().reason()).isEqualTo(ErrorReason.ACL_DENIED));
+    }
+}

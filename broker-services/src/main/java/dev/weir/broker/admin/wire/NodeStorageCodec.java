@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.admin.wire;
+
+import dev.weir.api.internal.v1.EstimateDeletionRequest;
+import dev.weir.api.internal.v1.EstimateDeletionResponse;
+import dev.weir.api.internal.v1.NodeStorageServiceGrpc;
+import dev.weir.api.internal.v1.RetentionQuery;
+import dev.weir.api.v1.DeleteOrphanedPartitionsRequest;
+import dev.weir.api.v1.DeleteOrphanedPartitionsResponse;
+import dev.weir.api.v1.DeletionEstimate;
+import dev.weir.broker.admin.DeletionPlan;
+import dev.weir.broker.admin.RetentionImpactEstimate;
+import dev.weir.broker.admin.RetentionImpactQuery;
+import dev.weir.broker.net.PeerClient;
+import dev.weir.broker.net.TopicRefs;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.log.RetentionPolicy;
+import dev.weir.replica.storage.OrphanedPartition;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+
+/// Converts previews of the records that a configuration change would delete, and lists of orphaned
+/// partitions (directories unknown to the cluster metadata), to and from protobuf. Stateless.
+public final class NodeStorageCodec {
+
+    private static final int MAX_LISTED_PARTITIONS = 1_000;
+
+    private NodeStorageCodec() {}
+
+    /// Asks another node for estimates; see [PeerClient#call].
+    public static CompletableFuture<Map<Integer, RetentionImpactEstimate>> callEstimate(
+            PeerClient peers,
+            int nodeId,
+            RequestContext caller,
+            List<RetentionImpactQuery> queries) {
+        var request = EstimateDeletionRequest.newBuilder();
+        queries.forEach(query -> request.addPartitions(query(query)));
+        var method = NodeStorageServiceGrpc.getEstimateDeletionMethod();
+        return peers.call(nodeId, caller, method, request.build(), NodeStorageCodec::estimates);
+    }
+
+    /// Lists or deletes the orphaned partitions of another node; see [PeerClient#call].
+    public static CompletableFuture<List<OrphanedPartition>> callOrphans(
+            PeerClient peers,
+            int nodeId,
+            RequestContext caller,
+            Set<UUID> topicIds,
+            boolean deletes) {
+        var request = DeleteOrphanedPartitionsRequest.newBuilder().setNodeId(nodeId);
+        topicIds.forEach(id -> request.addTopicIds(id.toString()));
+        request.setAllowDeletion(deletes);
+        var method = NodeStorageServiceGrpc.getDeleteOrphanedPartitionsMethod();
+        return peers.call(nodeId, caller, method, request.build(), NodeStorageCodec::orphans);
+    }
+
+    public static List<RetentionImpactQuery> queries(EstimateDeletionRequest request) {
+        return request.getPartitionsList().stream().map(NodeStorageCodec::query).toList();
+    }
+
+    public static EstimateDeletionResponse response(
+            Map<Integer, RetentionImpactEstimate> estimates) {
+        var response = EstimateDeletionResponse.newBuilder();
+        estimates.forEach((index, each) -> response.putEstimates(index, estimate(each)));
+        return response.build();
+    }
+
+    private static Map<Integer, RetentionImpactEstimate> estimates(
+            EstimateDeletionResponse response) {
+        var estimates = new HashMap<Integer, RetentionImpactEstimate>();
+        response.getEstimatesMap().forEach((index, each) -> estimates.put(index, estimate(each)));
+        return estimates;
+    }
+
+    /// Returns the message, or empty if the plan deletes nothing.
+    public static Optional<dev.weir.api.v1.DeletionPlan> plan(DeletionPlan plan) {
+        if (plan.partitions().isEmpty()) {
+            return Optional.empty();
+        }
+        var message =
+                dev.weir.api.v1.DeletionPlan.newBuilder()
+                        .setTotalPartitions(plan.partitions().size())
+                        .setUnknownPartitions(plan.unknownPartitions())
+                        .setTotal(estimate(plan.total()));
+        for (var entry : plan.visiblePartitions().stream().limit(MAX_LISTED_PARTITIONS).toList()) {
+            var partition =
+                    message.addPartitionsBuilder()
+                            .setTopic(entry.topic())
+                            .setPartition(entry.partition());
+            entry.estimate().map(NodeStorageCodec::estimate).ifPresent(partition::setEstimate);
+        }
+        return Optional.of(message.build());
+    }
+
+    private static DeletionEstimate estimate(RetentionImpactEstimate estimate) {
+        return DeletionEstimate.newBuilder()
+                .setRecords(estimate.records())
+                .setBytes(estimate.bytes())
+                .setExpiredRecords(estimate.expiredRecords())
+                .setCompactableRecords(estimate.compactableRecords())
+                .build();
+    }
+
+    private static RetentionImpactEstimate estimate(DeletionEstimate message) {
+        return new RetentionImpactEstimate(
+                message.getRecords(),
+                message.getBytes(),
+                message.getExpiredRecords(),
+                message.getCompactableRecords());
+    }
+
+    private static RetentionQuery query(RetentionImpactQuery query) {
+        return RetentionQuery.newBuilder()
+                .setTopicId(TopicRefs.bytes(query.partition().topicId()))
+                .setPartition(query.partition().partition())
+                .setRetentionMs(query.retention().ageMs())
+                .setRetentionBytes(query.retention().bytes())
+                .setCompacts(query.compacts())
+                .build();
+    }
+
+    private static RetentionImpactQuery query(RetentionQuery message) {
+        return new RetentionImpactQuery(
+                TopicIdPartition.validated(
+                        TopicRefs.id(message.getTopicId()), message.getPartition()),
+                new RetentionPolicy(message.getRetentionMs(), message.getRetentionBytes()),
+                message.getCompacts());
+    }
+
+    public static Set<UUID> topicIds(DeleteOrphanedPartitionsRequest request) {
+        return request.getTopicIdsList().stream()
+                .map(text -> TopicRefs.uuid("topic_ids", text))
+                .collect(Collectors.toSet());
+    }
+
+    public static DeleteOrphanedPartitionsResponse orphans(List<OrphanedPartition> orphans) {
+        var response = DeleteOrphanedPartitionsResponse.newBuilder();
+        for (var orphan : orphans) {
+            response.addPartitionsBuilder()
+                    .setTopicId(orphan.id().topicId().toString())
+                    .setPartition(orphan.id().partition())
+                    .setPath(orphan.path().toString());
+        }
+        return response.build();
+    }
+
+    private static List<OrphanedPartition> orphans(DeleteOrphanedPartitionsResponse response) {
+        var orphans = new ArrayList<OrphanedPartition>();
+        for (var each : response.getPartitionsList()) {
+            var id =
+                    TopicIdPartition.validated(
+                            UUID.fromString(each.getTopicId()), each.getPartition());
+            orphans.add(new OrphanedPartition(id, Path.of(each.getPath())));
+        }
+        return orphans;
+    }
+}

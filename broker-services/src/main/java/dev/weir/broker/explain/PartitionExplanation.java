@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.explain;
+
+import dev.weir.broker.explain.core.Finding;
+import dev.weir.metadata.record.PartitionState;
+import dev.weir.replica.core.OffsetInspection;
+import dev.weir.replica.core.ReplicaProgress;
+
+import java.util.List;
+import java.util.Optional;
+
+/// The diagnosis of a partition or of one of its records.
+///
+/// @param findings most important first
+/// @param state lacks the directories and internal epochs if it comes from another node
+/// @param leaderAddress the leader's client address; empty if there is no leader
+/// @param log empty if the leader is unavailable
+/// @param content what the log contains at the record's offset; present if that is a batch
+/// @param nodeId the node that made the diagnosis
+/// @param metadataOffset the offset of that node's metadata
+public record PartitionExplanation(
+        List<Finding> findings,
+        int partition,
+        PartitionState state,
+        String leaderAddress,
+        Optional<LeaderLog> log,
+        Optional<OffsetInspection> content,
+        int nodeId,
+        long metadataOffset) {
+    /// The leader's offsets, and its view of the replicas.
+    public record LeaderLog(
+            long startOffset, long highWatermark, long endOffset, List<ReplicaProgress> replicas) {}
+}
