@@ -42,6 +42,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
+import java.util.function.LongFunction;
 
 /// Reads, commits and deletes the offsets of consumer groups, for all protocols. As in Kafka,
 /// reading an offset requires DESCRIBE on its topic, and changing one requires READ.
@@ -135,23 +136,18 @@ public final class GroupOffsetService {
             boolean supportsMemberEpoch,
             Collection<OffsetToSet> requested,
             RequestContext caller) {
+        var batch = new Batch(caller);
+        var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
+        LongFunction<GroupEvent> event =
+                id -> new GroupEvent.OffsetCommit(id, identity, offsets, supportsMemberEpoch);
         return router.authorize(caller, Operation.READ, group)
                 .thenCompose(
                         _ -> {
-                            var batch = new Batch(caller);
-                            var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
                             for (var each : requested) {
                                 batch.add(each.partition, each.offset.metadata())
                                         .ifPresent(id -> offsets.put(id, each.offset));
                             }
-                            return router.submit(
-                                            group,
-                                            callId ->
-                                                    new GroupEvent.OffsetCommit(
-                                                            callId,
-                                                            identity,
-                                                            offsets,
-                                                            supportsMemberEpoch))
+                            return router.submit(group, event)
                                     .handle((effect, _) -> commitResult(group, batch, effect));
                         });
     }
@@ -219,25 +215,26 @@ public final class GroupOffsetService {
     ///   topic. Fails with `GROUP_NOT_EMPTY` if the group has members that are not consumers
     public CompletableFuture<Map<RequestedPartition, ApiError>> delete(
             String group, List<RequestedPartition> requested, RequestContext caller) {
+        var batch = new Batch(caller);
         return router.authorize(caller, Operation.DELETE, group)
-                .thenCompose(_ -> router.snapshot(group))
-                .thenCompose(snapshot -> delete(snapshot, requested, new Batch(caller)));
+                .thenCompose(
+                        _ -> {
+                            requested.forEach(each -> batch.add(each, ""));
+                            return router.snapshot(group);
+                        })
+                .thenCompose(snapshot -> delete(snapshot, batch));
     }
 
     private CompletableFuture<Map<RequestedPartition, ApiError>> delete(
-            GroupSnapshot group, List<RequestedPartition> requested, Batch batch) {
+            GroupSnapshot group, Batch batch) {
         var inUse = GroupApiErrors.of(GroupError.GROUP_NOT_EMPTY, group.name());
         if (!group.classic().members().isEmpty()
                 && !group.classic().protocolType().equals(ConsumerProtocolParser.PROTOCOL_TYPE)) {
             throw new ApiException(inUse);
         }
         var byTopic = new HashMap<UUID, SortedSet<TopicIdPartition>>();
-        for (var each : requested) {
-            batch.add(each, "")
-                    .ifPresent(
-                            id ->
-                                    byTopic.computeIfAbsent(id.topicId(), _ -> new TreeSet<>())
-                                            .add(id));
+        for (var id : batch.ids.values()) {
+            byTopic.computeIfAbsent(id.topicId(), _ -> new TreeSet<>()).add(id);
         }
         Set<TopicIdPartition> kept = ConcurrentHashMap.newKeySet();
         var deletions = new ArrayList<CompletableFuture<?>>();

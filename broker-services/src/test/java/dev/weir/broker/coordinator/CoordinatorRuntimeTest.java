@@ -55,6 +55,7 @@ class CoordinatorRuntimeTest {
 
         final List<Object> received = new ArrayList<>();
         boolean throwsExceptions;
+        boolean isAccepted = true;
 
         @Override
         public void onEffect(CounterShard.Total effect) {
@@ -64,6 +65,12 @@ class CoordinatorRuntimeTest {
         @Override
         public void onNotCoordinator() {
             receive(NOT_COORDINATOR);
+        }
+
+        @Override
+        public void onNotAccepted() {
+            isAccepted = false;
+            onNotCoordinator();
         }
 
         private void receive(Object message) {
@@ -109,6 +116,18 @@ class CoordinatorRuntimeTest {
         assertThat(add(0).received).containsExactly(5L);
         assertThat(shards).extracting(CounterShard::closeCount).containsExactly(1, 0);
         assertThat(environment.unreleasedSlices).isZero();
+    }
+
+    @Test
+    void callLearnsWhetherItMayHaveTakenEffect() {
+        createTopic();
+        var uncommitted = add(1);
+
+        elect(NODE + 1);
+
+        assertThat(uncommitted.received).containsExactly(NOT_COORDINATOR);
+        assertThat(uncommitted.isAccepted).isTrue();
+        assertThat(add(1).isAccepted).isFalse();
     }
 
     @Test

@@ -34,19 +34,14 @@ record ConsumerGroupDescribeHandler(GroupService groups)
 
     @Override
     public void handle(ConsumerGroupDescribeRequestData request, KafkaCall call) {
-        var _ =
-                MultiGroupRequests.executeAll(
-                                call,
-                                request.groupIds(),
-                                name ->
-                                        groups.describeLocal(name, call.caller())
-                                                .thenApply(group -> describe(group, request, call)),
-                                ConsumerGroupDescribeHandler::errorResult)
-                        .thenAccept(
-                                described ->
-                                        call.respond(
-                                                new ConsumerGroupDescribeResponseData()
-                                                        .setGroups(described)));
+        MultiGroupRequests.respond(
+                call,
+                request.groupIds(),
+                name ->
+                        groups.describeLocal(name, call.caller())
+                                .thenApply(group -> describe(group, request, call)),
+                ConsumerGroupDescribeHandler::errorResult,
+                new ConsumerGroupDescribeResponseData()::setGroups);
     }
 
     private static DescribedGroup errorResult(String name, Errors error) {

@@ -25,7 +25,6 @@ import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData.TopicP
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -225,21 +224,13 @@ record ConsumerGroupHeartbeatHandler(GroupService groups)
     }
 
     private static Assignment assignment(List<GroupEffect.AssignedPartition> partitions) {
-        var byTopic = new TreeMap<UUID, List<Integer>>();
+        var byTopic = new TreeMap<UUID, TopicPartitions>();
         for (var assigned : partitions) {
-            byTopic.computeIfAbsent(assigned.partition().topicId(), _ -> new ArrayList<>())
-                    .add(assigned.partition().partition());
+            var id = assigned.partition();
+            var topic = byTopic.computeIfAbsent(id.topicId(), _ -> new TopicPartitions());
+            topic.setTopicId(KafkaUuids.toKafka(id.topicId())).partitions().add(id.partition());
         }
-        var assignment = new Assignment();
-        byTopic.forEach(
-                (topicId, partitionIds) ->
-                        assignment
-                                .topicPartitions()
-                                .add(
-                                        new TopicPartitions()
-                                                .setTopicId(KafkaUuids.toKafka(topicId))
-                                                .setPartitions(partitionIds)));
-        return assignment;
+        return new Assignment().setTopicPartitions(List.copyOf(byTopic.values()));
     }
 
     private static ConsumerGroupHeartbeatResponseData errorResponse(Errors error) {

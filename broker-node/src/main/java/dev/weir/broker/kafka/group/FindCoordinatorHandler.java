@@ -13,7 +13,6 @@ import org.apache.kafka.common.protocol.Errors;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 
 /// Handles `FindCoordinator`: returns the broker that coordinates a group.
 record FindCoordinatorHandler(GroupService groups, KafkaClusterView node)
@@ -27,25 +26,21 @@ record FindCoordinatorHandler(GroupService groups, KafkaClusterView node)
     public void handle(FindCoordinatorRequestData request, KafkaCall call) {
         boolean isSingle = call.version() < FIRST_WITH_BATCHING;
         var keys = isSingle ? List.of(request.key()) : request.coordinatorKeys();
-        var _ =
-                MultiGroupRequests.executeAll(
-                                call,
-                                keys,
-                                key -> find(key, request.keyType(), call),
-                                this::errorResult)
-                        .thenAccept(
-                                found ->
-                                        call.respond(
-                                                isSingle
-                                                        ? singleResponse(found.getFirst())
-                                                        : batchResponse(found)));
+        MultiGroupRequests.respond(
+                call,
+                keys,
+                key -> find(key, request.keyType(), call),
+                this::errorResult,
+                isSingle
+                        ? found -> singleResponse(found.getFirst())
+                        : new FindCoordinatorResponseData()::setCoordinators);
     }
 
-    private CompletionStage<Coordinator> find(String key, byte type, KafkaCall call) {
+    private CompletableFuture<Coordinator> find(String key, byte type, KafkaCall call) {
         if (type != GROUP) {
             // Transactions are not supported yet. This error is fatal for a transactional producer,
             // so it fails immediately.
-            return CompletableFuture.completedStage(
+            return CompletableFuture.completedFuture(
                     errorResult(
                             key,
                             type == TRANSACTION
@@ -80,10 +75,6 @@ record FindCoordinatorHandler(GroupService groups, KafkaClusterView node)
                 .setPort(-1)
                 .setErrorCode(error.code())
                 .setErrorMessage(error.message());
-    }
-
-    private static FindCoordinatorResponseData batchResponse(List<Coordinator> found) {
-        return new FindCoordinatorResponseData().setCoordinators(found);
     }
 
     private static FindCoordinatorResponseData singleResponse(Coordinator found) {

@@ -28,6 +28,8 @@ public final class GroupHandlerRegistrar {
     /// Adds the group handlers to `handlers`.
     public static void register(
             KafkaHandlerRegistry handlers, GroupService groups, KafkaClusterView node) {
+        var classic = new ClassicMemberHandlers(groups);
+        var admin = new GroupAdminHandlers(groups);
         handlers.register(
                         KafkaApi.FIND_COORDINATOR,
                         FindCoordinatorRequestData::new,
@@ -36,16 +38,9 @@ public final class GroupHandlerRegistrar {
                         KafkaApi.JOIN_GROUP,
                         JoinGroupRequestData::new,
                         new JoinGroupHandler(groups))
-                .register(
-                        KafkaApi.SYNC_GROUP,
-                        SyncGroupRequestData::new,
-                        new SyncGroupHandler(groups))
-                .register(
-                        KafkaApi.HEARTBEAT, HeartbeatRequestData::new, new HeartbeatHandler(groups))
-                .register(
-                        KafkaApi.LEAVE_GROUP,
-                        LeaveGroupRequestData::new,
-                        new LeaveGroupHandler(groups))
+                .register(KafkaApi.SYNC_GROUP, SyncGroupRequestData::new, classic::sync)
+                .register(KafkaApi.HEARTBEAT, HeartbeatRequestData::new, classic::heartbeat)
+                .register(KafkaApi.LEAVE_GROUP, LeaveGroupRequestData::new, classic::leave)
                 .register(
                         KafkaApi.OFFSET_COMMIT,
                         OffsetCommitRequestData::new,
@@ -58,18 +53,9 @@ public final class GroupHandlerRegistrar {
                         KafkaApi.OFFSET_DELETE,
                         OffsetDeleteRequestData::new,
                         new OffsetDeleteHandler(groups))
-                .register(
-                        KafkaApi.DESCRIBE_GROUPS,
-                        DescribeGroupsRequestData::new,
-                        new DescribeGroupsHandler(groups))
-                .register(
-                        KafkaApi.LIST_GROUPS,
-                        ListGroupsRequestData::new,
-                        new ListGroupsHandler(groups))
-                .register(
-                        KafkaApi.DELETE_GROUPS,
-                        DeleteGroupsRequestData::new,
-                        new DeleteGroupsHandler(groups))
+                .register(KafkaApi.DESCRIBE_GROUPS, DescribeGroupsRequestData::new, admin::describe)
+                .register(KafkaApi.LIST_GROUPS, ListGroupsRequestData::new, admin::list)
+                .register(KafkaApi.DELETE_GROUPS, DeleteGroupsRequestData::new, admin::delete)
                 .register(
                         KafkaApi.CONSUMER_GROUP_HEARTBEAT,
                         ConsumerGroupHeartbeatRequestData::new,

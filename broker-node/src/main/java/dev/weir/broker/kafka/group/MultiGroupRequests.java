@@ -4,6 +4,7 @@ package dev.weir.broker.kafka.group;
 import dev.weir.broker.kafka.AsyncResultCollector;
 import dev.weir.broker.kafka.KafkaCall;
 
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 import java.util.ArrayList;
@@ -11,7 +12,6 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
@@ -25,20 +25,21 @@ final class MultiGroupRequests {
 
     private MultiGroupRequests() {}
 
-    /// Runs `operation` for each element and returns the results in request order. See
+    /// Runs `operation` for each element and responds with the results in request order. See
     /// [AsyncResultCollector#collect] for results that exceed the memory limit.
     ///
     /// @param onError builds the result for an element that failed
-    static <Q, A> CompletionStage<List<A>> executeAll(
+    /// @param response builds the response from all results
+    static <Q, A> void respond(
             KafkaCall call,
             Collection<Q> requests,
-            Function<Q, CompletionStage<A>> operation,
-            BiFunction<Q, Errors, A> onError) {
+            Function<Q, CompletableFuture<A>> operation,
+            BiFunction<Q, Errors, A> onError,
+            Function<List<A>, ApiMessage> response) {
         Function<Q, CompletableFuture<A>> resultOf =
                 each ->
                         operation
                                 .apply(each)
-                                .toCompletableFuture()
                                 .exceptionally(
                                         failure ->
                                                 onError.apply(each, GroupErrorMapper.of(failure)));
@@ -51,7 +52,7 @@ final class MultiGroupRequests {
                     done.thenCompose(_ -> executeBatch(call, batch, resultOf))
                             .thenAccept(results::addAll);
         }
-        return done.thenApply(_ -> results);
+        var _ = done.thenRun(() -> call.respond(response.apply(results)));
     }
 
     private static <Q, A> CompletableFuture<List<A>> executeBatch(

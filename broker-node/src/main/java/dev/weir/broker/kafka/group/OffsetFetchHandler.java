@@ -25,10 +25,9 @@ import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchRespon
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /// Handles `OffsetFetch`: returns the committed offsets of one or more groups. An unknown group is
 /// not an error; it has no offsets.
@@ -43,32 +42,26 @@ record OffsetFetchHandler(GroupService groups) implements KafkaApiHandler<Offset
         boolean isSingle = call.version() < FIRST_WITH_BATCHING;
         boolean isById = call.version() >= FIRST_WITH_IDS;
         var requested = isSingle ? List.of(group(request)) : request.groups();
-        var _ =
-                MultiGroupRequests.executeAll(
-                                call,
-                                requested,
-                                group ->
-                                        checkMember(group, call)
-                                                .thenCompose(
-                                                        error -> fetch(group, error, isById, call)),
-                                OffsetFetchHandler::errorResult)
-                        .thenAccept(
-                                found ->
-                                        call.respond(
-                                                isSingle
-                                                        ? singleResponse(
-                                                                found.getFirst(),
-                                                                request,
-                                                                call.version())
-                                                        : new OffsetFetchResponseData()
-                                                                .setGroups(found)));
+        MultiGroupRequests.respond(
+                call,
+                requested,
+                group ->
+                        checkMember(group, call)
+                                .thenCompose(error -> fetch(group, error, isById, call)),
+                OffsetFetchHandler::errorResult,
+                isSingle
+                        ? found ->
+                                singleResponse(
+                                        found.getFirst(), requested.getFirst(), call.version())
+                        : new OffsetFetchResponseData()::setGroups);
     }
 
     /// Validates the member id and epoch that a consumer-protocol member sends, which must be
     /// current (KIP-848).
-    private CompletionStage<Errors> checkMember(OffsetFetchRequestGroup requested, KafkaCall call) {
+    private CompletableFuture<Errors> checkMember(
+            OffsetFetchRequestGroup requested, KafkaCall call) {
         if (requested.memberId() == null && requested.memberEpoch() < 0) {
-            return CompletableFuture.completedStage(Errors.NONE);
+            return CompletableFuture.completedFuture(Errors.NONE);
         }
         // If the group cannot be described, the offset fetch that follows reports any error.
         return groups.describeLocal(requested.groupId(), call.caller())
@@ -92,10 +85,10 @@ record OffsetFetchHandler(GroupService groups) implements KafkaApiHandler<Offset
                 .orElse(Errors.UNKNOWN_MEMBER_ID);
     }
 
-    private CompletionStage<OffsetFetchResponseGroup> fetch(
+    private CompletableFuture<OffsetFetchResponseGroup> fetch(
             OffsetFetchRequestGroup requested, Errors memberError, boolean isById, KafkaCall call) {
         if (memberError != Errors.NONE) {
-            return CompletableFuture.completedStage(errorResult(requested, memberError));
+            return CompletableFuture.completedFuture(errorResult(requested, memberError));
         }
         var topics = requested.topics();
         var keys = topics == null ? null : topics.stream().map(each -> key(each, isById)).toList();
@@ -119,20 +112,15 @@ record OffsetFetchHandler(GroupService groups) implements KafkaApiHandler<Offset
 
     /// Converts a single-group request (before version 8) to the batched form.
     private static OffsetFetchRequestGroup group(OffsetFetchRequestData request) {
-        var topics = request.topics();
-        return new OffsetFetchRequestGroup()
-                .setGroupId(request.groupId())
-                .setTopics(
-                        topics == null
-                                ? null
-                                : topics.stream()
-                                        .map(
-                                                topic ->
-                                                        new OffsetFetchRequestTopics()
-                                                                .setName(topic.name())
-                                                                .setPartitionIndexes(
-                                                                        topic.partitionIndexes()))
-                                        .toList());
+        var group = new OffsetFetchRequestGroup().setGroupId(request.groupId());
+        if (request.topics() == null) {
+            return group.setTopics(null);
+        }
+        for (var topic : request.topics()) {
+            var converted = new OffsetFetchRequestTopics().setName(topic.name());
+            group.topics().add(converted.setPartitionIndexes(topic.partitionIndexes()));
+        }
+        return group;
     }
 
     private static OffsetFetchResponseGroup response(
@@ -140,11 +128,12 @@ record OffsetFetchHandler(GroupService groups) implements KafkaApiHandler<Offset
         var response = new OffsetFetchResponseGroup().setGroupId(requested.groupId());
         var topics = requested.topics();
         for (int i = 0; i < results.size(); i++) {
+            var offsets = results.get(i);
             response.topics()
                     .add(
                             topics == null
-                                    ? wholeTopic((TopicOffsets.Found) results.get(i))
-                                    : requestedTopic(topics.get(i), results.get(i)));
+                                    ? wholeTopic((TopicOffsets.Found) offsets)
+                                    : topic(topics.get(i), number -> lookUp(number, offsets)));
         }
         return response;
     }
@@ -157,24 +146,22 @@ record OffsetFetchHandler(GroupService groups) implements KafkaApiHandler<Offset
         return result.setTopicId(KafkaUuids.toKafka(found.topic().topicId()));
     }
 
-    private static OffsetFetchResponseTopics requestedTopic(
-            OffsetFetchRequestTopics requested, TopicOffsets offsets) {
-        var result = new OffsetFetchResponseTopics().setName(requested.name());
-        for (int number : requested.partitionIndexes()) {
-            result.partitions()
-                    .add(
-                            switch (offsets) {
-                                case TopicOffsets.Found(var topic, var committed) ->
-                                        partition(
-                                                number,
-                                                committed.get(
-                                                        new TopicIdPartition(
-                                                                topic.topicId(), number)));
-                                case TopicOffsets.Failed(var reason) ->
-                                        partition(number, null).setErrorCode(code(reason).code());
-                            });
-        }
-        return result.setTopicId(requested.topicId());
+    private static OffsetFetchResponseTopics topic(
+            OffsetFetchRequestTopics requested,
+            Function<Integer, OffsetFetchResponsePartitions> partition) {
+        return new OffsetFetchResponseTopics()
+                .setName(requested.name())
+                .setTopicId(requested.topicId())
+                .setPartitions(requested.partitionIndexes().stream().map(partition).toList());
+    }
+
+    private static OffsetFetchResponsePartitions lookUp(int number, TopicOffsets offsets) {
+        return switch (offsets) {
+            case TopicOffsets.Found(var topic, var committed) ->
+                    partition(number, committed.get(new TopicIdPartition(topic.topicId(), number)));
+            case TopicOffsets.Failed(var reason) ->
+                    partition(number, null).setErrorCode(code(reason).code());
+        };
     }
 
     /// As in Kafka, an unknown topic name is not an error; it has no offsets.
@@ -197,25 +184,14 @@ record OffsetFetchHandler(GroupService groups) implements KafkaApiHandler<Offset
     /// Repeats a group's error for each requested partition. Without a field for that error, an
     /// empty response would mean that nothing was committed.
     private static List<OffsetFetchResponseTopics> errorTopics(
-            OffsetFetchRequestData request, short errorCode) {
-        var topics = new ArrayList<OffsetFetchResponseTopics>();
-        for (var topic : request.topics()) {
-            topics.add(
-                    new OffsetFetchResponseTopics()
-                            .setName(topic.name())
-                            .setPartitions(
-                                    topic.partitionIndexes().stream()
-                                            .map(
-                                                    number ->
-                                                            partition(number, null)
-                                                                    .setErrorCode(errorCode))
-                                            .toList()));
-        }
-        return topics;
+            OffsetFetchRequestGroup request, short errorCode) {
+        return request.topics().stream()
+                .map(each -> topic(each, number -> partition(number, null).setErrorCode(errorCode)))
+                .toList();
     }
 
     private static OffsetFetchResponseData singleResponse(
-            OffsetFetchResponseGroup group, OffsetFetchRequestData request, short version) {
+            OffsetFetchResponseGroup group, OffsetFetchRequestGroup request, short version) {
         var response = new OffsetFetchResponseData().setErrorCode(group.errorCode());
         boolean isErrorLost =
                 group.errorCode() != Errors.NONE.code() && version < FIRST_WITH_GROUP_ERROR;
