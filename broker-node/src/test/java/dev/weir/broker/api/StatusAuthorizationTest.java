@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.api.v1.AlterConfigsRequest;
+import dev.weir.api.v1.CancelReassignmentsRequest;
 import dev.weir.api.v1.ClusterStatusServiceGrpc;
 import dev.weir.api.v1.CommitOffsetsRequest;
 import dev.weir.api.v1.DecommissionNodeRequest;
@@ -19,6 +20,8 @@ import dev.weir.api.v1.ExplainServiceGrpc;
 import dev.weir.api.v1.GroupRow;
 import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.api.v1.ListChangesRequest;
+import dev.weir.api.v1.ListReassignmentsRequest;
+import dev.weir.api.v1.ReassignPartitionsRequest;
 import dev.weir.api.v1.ReassignmentServiceGrpc;
 import dev.weir.api.v1.SearchGroupsRequest;
 import dev.weir.broker.ThreeNodeCluster;
@@ -35,6 +38,7 @@ import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.TestCallers;
 import dev.weir.broker.status.wire.NodeStatusCodec;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.config.ConfigKeys;
 
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
@@ -56,7 +60,7 @@ import java.util.function.Function;
 
 /// Tests the status, explain and reassignment APIs, and the RPCs between nodes behind them, for a
 /// caller who may not describe the topics and groups whose names begin with `secret`. Node 4 is an
-/// observer, which asks a voter for the metadata history.
+/// observer, which asks a voter for the metadata history. Node 5 is down.
 @Tag("long")
 class StatusAuthorizationTest {
     private static final RequestContext ADMIN =
@@ -99,7 +103,14 @@ class StatusAuthorizationTest {
             commit.addOffsetsBuilder().setTopic(topic("secret")).setOffset(1);
             GroupServiceGrpc.newBlockingStub(cluster.channel(1)).commitOffsets(commit.build());
         }
+        var noBalance =
+                AlterConfigsRequest.newBuilder()
+                        .putSet(ConfigKeys.REPLICA_BALANCE_ON_JOIN_ENABLE.name(), "false");
+        noBalance.getScopeBuilder().setCluster(true);
+        client.admin().alterConfigs(noBalance.build());
         cluster.startObserver(4, directory);
+        cluster.startObserver(5, directory);
+        cluster.stop(5);
         cluster.awaitMetadataSync();
         internal =
                 NettyChannelBuilder.forAddress("127.0.0.1", cluster.internalAddress(1).port())
@@ -227,6 +238,26 @@ class StatusAuthorizationTest {
         assertThat(response.getPlan().getTotalPartitions())
                 .isEqualTo(response.getPlan().getPartitionsCount() + 1);
         assertThat(response.toString()).doesNotContain("secret");
+    }
+
+    @Test
+    void hiddenReassignmentCountsTowardsTheProgressWithoutBeingListed() {
+        var reassignments = ReassignmentServiceGrpc.newBlockingStub(cluster.channel(1));
+        var request = ReassignPartitionsRequest.newBuilder();
+        request.addPartitionsBuilder()
+                .setTopic(topic("secret"))
+                .addAllTargetReplicas(List.of(1, 2, 5));
+        hidesSecrets = false;
+        reassignments.reassignPartitions(request.build());
+        hidesSecrets = true;
+
+        var list = reassignments.listReassignments(ListReassignmentsRequest.getDefaultInstance());
+        reassignments.cancelReassignments(
+                CancelReassignmentsRequest.newBuilder().setAll(true).build());
+        cluster.awaitMetadataSync();
+
+        assertThat(list.getProgress().getTotalPartitions()).isOne();
+        assertThat(list.getReassignmentsList()).isEmpty();
     }
 
     @Test

@@ -15,7 +15,6 @@ import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedPartition;
 import dev.weir.broker.security.RequestedTopic;
-import dev.weir.broker.security.core.Visibility;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.CatchUpThrottleConfig;
 import dev.weir.metadata.controller.core.ReassignmentValidator;
@@ -26,6 +25,7 @@ import dev.weir.metadata.record.PartitionState;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -35,7 +35,6 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Collectors;
 
 /// Plans, starts, cancels and lists partition reassignments. Stateless and thread-safe.
 ///
@@ -353,15 +352,23 @@ public final class ReassignmentService {
     /// Returns the unfinished reassignments with their progress. Contacts other nodes only if there
     /// is one, and works without a controller.
     ///
-    /// @param topic empty selects all topics that the caller may describe
+    /// @param topic empty selects all topics. Hidden ones count towards the totals, so that a
+    ///   caller who waits for a balance does not see it end early
     public CompletionStage<Listing> list(Optional<RequestedTopic> topic, RequestContext caller) {
         access.requireCluster(caller, Operation.DESCRIBE);
         var image = metadata.image();
-        var selected = selectReassigning(image, topic, caller);
+        var selected = new HashSet<>(image.topics().reassigning());
+        if (topic.isPresent()) {
+            var found = access.resolveTopic(image, topic.get(), caller, Operation.DESCRIBE);
+            selected.removeIf(id -> !id.topicId().equals(found.topicId()));
+        }
         var report =
                 selected.isEmpty()
                         ? CompletableFuture.completedFuture(ReassignmentReport.EMPTY)
-                        : report(image, selected);
+                        : collector
+                                .collect(image, List.of(), access.visibility(caller))
+                                .thenApply(
+                                        usage -> ReassignmentReport.of(usage, selected::contains));
         return report.thenApply(
                 found ->
                         new Listing(
@@ -369,25 +376,6 @@ public final class ReassignmentService {
                                 changingNodes(image),
                                 CatchUpThrottleConfig.clusterBytesPerSecond(image.configs()),
                                 image.offset()));
-    }
-
-    private Set<TopicIdPartition> selectReassigning(
-            ClusterImage image, Optional<RequestedTopic> topic, RequestContext caller) {
-        var all = image.topics().reassigning().stream();
-        if (topic.isPresent()) {
-            var topicId =
-                    access.resolveTopic(image, topic.get(), caller, Operation.DESCRIBE).topicId();
-            return all.filter(id -> id.topicId().equals(topicId)).collect(Collectors.toSet());
-        }
-        var visibility = access.visibility(caller);
-        return all.filter(id -> !visibility.hides(image, id.topicId())).collect(Collectors.toSet());
-    }
-
-    private CompletableFuture<ReassignmentReport> report(
-            ClusterImage image, Set<TopicIdPartition> selected) {
-        return collector
-                .collect(image, List.of(), Visibility.ALL)
-                .thenApply(usage -> ReassignmentReport.of(usage, selected::contains));
     }
 
     private static List<ChangingNode> changingNodes(ClusterImage image) {

@@ -70,7 +70,7 @@ final class ReassignmentMessages {
                         .setProgress(progress(listing.report()))
                         .setThrottleBytesPerSecond(listing.throttleBytesPerSecond())
                         .setMetadataOffset(listing.metadataOffset());
-        listed(listing.report().partitions())
+        listed(listing.report().visiblePartitions())
                 .forEach(entry -> message.addReassignments(reassignment(entry)));
         for (var node : listing.nodes()) {
             message.addNodesBuilder()

@@ -87,6 +87,11 @@ public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingM
                 entries, isBlocked ? OptionalLong.empty() : traffic.maxDurationMs());
     }
 
+    /// Returns the reassignments that the caller may see.
+    public List<Entry> visiblePartitions() {
+        return partitions.stream().filter(entry -> !entry.topic().isEmpty()).toList();
+    }
+
     public long totalBytes() {
         return partitions.stream().mapToLong(Entry::totalBytes).sum();
     }
