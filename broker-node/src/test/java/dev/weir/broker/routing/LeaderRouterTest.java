@@ -92,7 +92,7 @@ class LeaderRouterTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(names = "NEVER", mode = EnumSource.Mode.EXCLUDE)
     void retriesOnNewLeaderAfterNotLeader(Retry retry) {
         var result = call(retry);
 
@@ -108,7 +108,7 @@ class LeaderRouterTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(names = "NEVER", mode = EnumSource.Mode.EXCLUDE)
     void retriesRequestThatWasNotSent(Retry retry) {
         var result = call(retry);
 
@@ -141,6 +141,37 @@ class LeaderRouterTest {
         assertThat(sent).extracting(Sent::nodeId).containsExactly(1, 1);
         assertThat(reason(broken)).isEqualTo(ErrorReason.OUTCOME_UNKNOWN);
         assertThat(reason(hung)).isEqualTo(ErrorReason.OUTCOME_UNKNOWN);
+    }
+
+    @Test
+    void singleAttemptIsNeitherRepeatedNorDelayed() {
+        var refused = call(Retry.NEVER);
+        disconnect(false);
+        var replaced = call(Retry.NEVER);
+        leadership = new Leadership.Leader(2, 5);
+        disconnect(false);
+        leadership = new Leadership.NoLeader(6);
+        var leaderless = call(Retry.NEVER);
+
+        assertThat(sent).extracting(Sent::nodeId).containsExactly(1, 1);
+        assertThat(List.of(refused, replaced, leaderless))
+                .extracting(LeaderRouterTest::reason)
+                .containsOnly(ErrorReason.NO_LEADER);
+    }
+
+    @Test
+    void singleAttemptWaitsBrieflyForReplacedLeader() {
+        var answered = call(Retry.NEVER);
+        var hung = call(Retry.NEVER);
+        leadership = new Leadership.Leader(2, 5);
+        clock.advance(LeaderRetryPolicy.LEADER_CHECK_INTERVAL_MS);
+        sent.getFirst().response.complete("stored");
+        clock.advance(1_000);
+
+        assertThat(answered).isCompletedWithValue("stored");
+        assertThat(reason(hung)).isEqualTo(ErrorReason.OUTCOME_UNKNOWN);
+        assertThat(sent).extracting(Sent::nodeId).containsExactly(1, 1);
+        assertThat(sent.getLast().response).isCancelled();
     }
 
     @Test

@@ -22,7 +22,11 @@ public interface LeaderRequest<A> {
         ALWAYS,
         /// Only if the previous attempt was certainly not applied. Otherwise the request fails with
         /// `OUTCOME_UNKNOWN`.
-        IF_NOT_APPLIED
+        IF_NOT_APPLIED,
+
+        /// Under no condition, and without waiting for a leader, because the client retries. Fails
+        /// with `OUTCOME_UNKNOWN` like [#IF_NOT_APPLIED].
+        NEVER
     }
 
     /// Executes the request on this node.

@@ -6,6 +6,7 @@ import dev.weir.broker.routing.core.LeaderRetryPolicy;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.mailbox.SerialExecutor;
 import dev.weir.mailbox.StreamTimer;
 
 import java.util.LinkedHashSet;
@@ -22,6 +23,7 @@ import java.util.function.Function;
 /// |---|---|
 /// | Freely retriable | [#call] with [Retry#ALWAYS] |
 /// | Retriable only if certainly not applied | [#call] with [Retry#IF_NOT_APPLIED] |
+/// | Retried by the client | [#call] with [Retry#NEVER] |
 /// | Stream, or ordered requests such as produced batches | [#route] |
 ///
 /// [LeaderRetryPolicy] makes the decisions. A request that another node sent is executed on this
@@ -82,7 +84,18 @@ public final class LeaderRouter {
     ///   flight
     public <A> CompletableFuture<A> call(
             RequestContext caller, RouteTarget target, Retry retry, LeaderRequest<A> request) {
-        return new RoutedCall<>(this, caller, target, retry, request).start();
+        return call(caller, target, retry, request, new SerialExecutor(Runnable::run)::run);
+    }
+
+    /// Executes a request whose attempts must be made in `executor`, which runs tasks one at a
+    /// time.
+    public <A> CompletableFuture<A> call(
+            RequestContext caller,
+            RouteTarget target,
+            Retry retry,
+            LeaderRequest<A> request,
+            Executor executor) {
+        return new RoutedCall<>(this, caller, target, retry, request, executor).start();
     }
 
     /// Creates the route of a stream. Nothing happens until [Route#start].
@@ -100,7 +113,8 @@ public final class LeaderRouter {
         return scheduler;
     }
 
-    int nodeId() {
+    /// Returns the id of this node.
+    public int nodeId() {
         return nodeId;
     }
 
@@ -108,7 +122,8 @@ public final class LeaderRouter {
         return scheduler.nowMs();
     }
 
-    Leadership leader(TopicIdPartition partition) {
+    /// Returns the partition's leader in the latest metadata image.
+    public Leadership leader(TopicIdPartition partition) {
         return leaders.apply(partition);
     }
 

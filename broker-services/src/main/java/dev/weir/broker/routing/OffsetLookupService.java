@@ -86,14 +86,7 @@ public final class OffsetLookupService {
         // These are new requests, which must reach their leaders even if the caller's was
         // forwarded.
         var bounded =
-                new RequestContext(
-                                caller.principal(),
-                                caller.protocol(),
-                                caller.address(),
-                                caller.deadlineMs(),
-                                caller.isForwarded()
-                                        ? RequestContext.Source.THIS_NODE
-                                        : caller.source())
+                (caller.isForwarded() ? caller.withSource(RequestContext.Source.THIS_NODE) : caller)
                         .withTimeout(router.nowMs(), BOUNDS_TIMEOUT_MS);
         var results = new ConcurrentHashMap<TopicIdPartition, LogBounds>();
         var lookups = new ArrayList<CompletableFuture<?>>();

@@ -8,21 +8,26 @@ import dev.weir.broker.error.Failures;
 import dev.weir.broker.net.PeerUnavailableException;
 import dev.weir.broker.routing.LeaderRequest.Retry;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.mailbox.SerialExecutor;
 
 import org.jspecify.annotations.Nullable;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /// Executes one [LeaderRequest] on a [Route].
 ///
 /// Thread-safe. Events are processed serially, on the threads that report them.
 final class RoutedCall<A> implements Route.Listener {
 
+    /// The time that a replaced leader has to respond to a request that is never retried.
+    private static final long REPLACED_LEADER_WAIT_MS = 1_000;
+
+    private final LeaderRouter.Scheduler scheduler;
     private final RequestContext caller;
     private final Retry retry;
     private final LeaderRequest<A> request;
-    private final SerialExecutor executor = new SerialExecutor(Runnable::run);
+    private final Executor executor;
+    private final @Nullable RouteTarget onlyAttemptAt;
     private final CompletableFuture<A> result = new CompletableFuture<>();
     private final Route route;
     private @Nullable CompletableFuture<A> inFlight;
@@ -32,21 +37,30 @@ final class RoutedCall<A> implements Route.Listener {
             RequestContext caller,
             RouteTarget target,
             Retry retry,
-            LeaderRequest<A> request) {
+            LeaderRequest<A> request,
+            Executor executor) {
+        this.scheduler = router.scheduler();
         this.caller = caller;
-        this.retry = retry;
+        this.retry = retry == Retry.NEVER ? Retry.IF_NOT_APPLIED : retry;
+        this.onlyAttemptAt = retry == Retry.NEVER ? target : null;
+        this.executor = executor;
         this.request = request;
-        this.route = router.route(caller, target, executor::run, this);
+        var waiter = retry == Retry.NEVER ? caller.withDeadline(router.nowMs()) : caller;
+        this.route = router.route(waiter, target, executor, this);
     }
 
     CompletableFuture<A> start() {
-        executor.run(route::start);
-        var _ = result.whenComplete((_, _) -> executor.run(this::close));
+        executor.execute(route::start);
+        var _ = result.whenComplete((_, _) -> executor.execute(this::close));
         return result;
     }
 
     @Override
     public void onAttempt(Route.Attempt attempt) {
+        if (onlyAttemptAt != null && inFlight != null) {
+            onFailed(onlyAttemptAt.errors().noLeader());
+            return;
+        }
         CompletableFuture<A> response;
         try {
             response =
@@ -59,7 +73,8 @@ final class RoutedCall<A> implements Route.Listener {
         inFlight = response;
         var _ =
                 response.whenComplete(
-                        (value, failure) -> executor.run(() -> onResult(attempt, value, failure)));
+                        (value, failure) ->
+                                executor.execute(() -> onResult(attempt, value, failure)));
     }
 
     private void onResult(Route.Attempt attempt, A value, @Nullable Throwable failure) {
@@ -86,6 +101,15 @@ final class RoutedCall<A> implements Route.Listener {
 
     @Override
     public void onAbandoned(Route.Attempt attempt) {
+        if (onlyAttemptAt != null && inFlight != null) {
+            // No other attempt follows, and a node that does not hang still knows the outcome.
+            route.close();
+            var _ = inFlight.thenAccept(result::complete);
+            scheduler.schedule(
+                    REPLACED_LEADER_WAIT_MS,
+                    () -> executor.execute(() -> onFailed(outcomeUnknown(attempt))));
+            return;
+        }
         if (retry == Retry.IF_NOT_APPLIED) {
             onFailed(outcomeUnknown(attempt));
         }

@@ -101,6 +101,11 @@ public record RequestContext(
         return withDeadline(nowMs + timeoutMs(nowMs, maxMs));
     }
 
+    /// Returns a copy with another source.
+    public RequestContext withSource(Source other) {
+        return new RequestContext(principal, protocol, address, deadlineMs, other);
+    }
+
     /// Returns a copy without a deadline, for work that must finish even after the caller's call
     /// has ended.
     public RequestContext withoutDeadline() {
