@@ -6,6 +6,7 @@ import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.catalog.QuorumProgressService;
 import dev.weir.broker.catalog.ReplicaDiskUsageService;
 import dev.weir.broker.fetch.FetchService;
+import dev.weir.broker.gateway.GatewayService;
 import dev.weir.broker.group.GroupService;
 import dev.weir.broker.kafka.KafkaAdapter;
 import dev.weir.broker.kafka.KafkaClusterView;
@@ -13,8 +14,7 @@ import dev.weir.broker.kafka.KafkaHandlerRegistry;
 import dev.weir.broker.kafka.KafkaListenerContext;
 import dev.weir.broker.kafka.LeaderHintResolver;
 import dev.weir.broker.kafka.admin.AdminHandlerRegistrar;
-import dev.weir.broker.kafka.gateway.GatewayHandlerFactory;
-import dev.weir.broker.kafka.gateway.GatewayRouter;
+import dev.weir.broker.kafka.gateway.GatewayApis;
 import dev.weir.broker.kafka.group.GroupHandlerRegistrar;
 import dev.weir.broker.kafka.records.AutoTopicCreator;
 import dev.weir.broker.kafka.records.DescribeProducersHandler;
@@ -26,7 +26,6 @@ import dev.weir.broker.kafka.records.MetadataHandler;
 import dev.weir.broker.kafka.records.OffsetForLeaderEpochHandler;
 import dev.weir.broker.kafka.records.ProduceHandler;
 import dev.weir.broker.limits.OpenStreamRegistry;
-import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.produce.ProduceService;
 import dev.weir.broker.produce.ProducerIdService;
 import dev.weir.broker.reassignment.ReassignmentService;
@@ -89,24 +88,16 @@ final class KafkaAdapterFactory {
     /// Creates an adapter for the client listener, or for the internal listener, which serves nodes
     /// that act as Kafka gateways.
     ///
-    /// @param loops the event loops for a gateway's connections to other nodes
+    /// @param gateway relays the requests of clients if the cluster has one advertised address
     KafkaAdapter createAdapter(
-            KafkaListenerContext context, OpenStreamRegistry streams, EventLoops loops) {
-        var localHandlers = handlers(view(null));
-        var address = dependencies.config().kafkaAdvertisedAddress();
-        if (context.isInternal() || address == null) {
-            return new KafkaAdapter(context, localHandlers, streams);
+            KafkaListenerContext context, OpenStreamRegistry streams, GatewayService gateway) {
+        var address = context.isInternal() ? null : dependencies.config().kafkaAdvertisedAddress();
+        var endpoint = address == null ? null : new Endpoint(address.host(), address.port());
+        var handlers = handlers(view(endpoint));
+        if (address != null) {
+            new GatewayApis(gateway, handlers).register();
         }
-        var gatewayView = view(new Endpoint(address.host(), address.port()));
-        var nodes =
-                new GatewayRouter(
-                        gatewayView,
-                        localHandlers,
-                        loops.workers(),
-                        loops.channelType(),
-                        groups::findCoordinator);
-        return new KafkaAdapter(
-                context, GatewayHandlerFactory.wrap(handlers(gatewayView), nodes), streams);
+        return new KafkaAdapter(context, handlers, streams);
     }
 
     private KafkaClusterView view(@Nullable Endpoint gateway) {

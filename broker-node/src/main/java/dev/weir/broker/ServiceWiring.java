@@ -16,6 +16,7 @@ import dev.weir.broker.catalog.wire.MetadataPeers;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.explain.ExplainService;
 import dev.weir.broker.fetch.FetchService;
+import dev.weir.broker.gateway.GatewayService;
 import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.group.GroupRouter;
 import dev.weir.broker.group.GroupService;
@@ -477,7 +478,12 @@ public final class ServiceWiring implements AutoCloseable {
                         Math.max(listener.maxMessageBytes(), NodeChannels.MAX_MESSAGE_BYTES),
                         isInternal),
                 streams,
-                loops);
+                new GatewayService(
+                        router,
+                        dependencies.metadata()::image,
+                        access,
+                        resources,
+                        loops.channelType()));
     }
 
     MetadataReadService metadataReads() {

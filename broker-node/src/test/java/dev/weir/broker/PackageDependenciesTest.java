@@ -62,6 +62,7 @@ class PackageDependenciesTest {
                     "admin: config error limits metadata metrics net problem routing security GRPC",
                     "group: coordinator error limits metadata net routing security GRPC",
                     "catalog: admin coordinator error group limits metadata net security GRPC",
+                    "gateway: coordinator error group limits metrics net routing security",
                     "resend: error fetch",
                     "explain: admin coordinator error group metadata net routing security GRPC",
                     "status: admin error explain group limits metadata metrics net problem routing"
@@ -73,8 +74,8 @@ class PackageDependenciesTest {
                             + " metadata metrics net problem produce reassignment routing security"
                             + " status GRPC",
                     "console: catalog error fetch limits metadata net resend security GRPC",
-                    "kafka: admin catalog config coordinator dns error explain fetch group limits"
-                            + " metadata metrics net produce reassignment routing security");
+                    "kafka: admin catalog config coordinator error explain fetch gateway group"
+                            + " limits metadata metrics net produce reassignment routing security");
 
     private static Map<String, Set<String>> rows(String... rows) {
         return Arrays.stream(rows)

@@ -8,6 +8,7 @@ import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.types.RawTaggedField;
 
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -42,19 +43,22 @@ public final class KafkaFrameCodec {
     /// Encodes a request.
     ///
     /// @param clientId the client ID for the request header
+    /// @param headerFields the tagged fields of the header, for a flexible version only
     public static List<ByteBuf> encodeRequest(
             ByteBufAllocator allocator,
             KafkaApi api,
             short version,
             int correlationId,
             String clientId,
-            ApiMessage body) {
+            ApiMessage body,
+            RawTaggedField... headerFields) {
         var header =
                 new RequestHeaderData()
                         .setRequestApiKey(api.key())
                         .setRequestApiVersion(version)
                         .setCorrelationId(correlationId)
                         .setClientId(clientId);
+        header.unknownTaggedFields().addAll(List.of(headerFields));
         return KafkaFrameWriter.write(
                 allocator, header, api.requestHeaderVersion(version), body, version);
     }

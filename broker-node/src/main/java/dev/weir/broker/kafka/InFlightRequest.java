@@ -43,6 +43,9 @@ final class InFlightRequest implements KafkaCall {
 
         RequestContext caller();
 
+        /// Makes later requests run as the client that a gateway has named.
+        void setCaller(RequestContext caller);
+
         KafkaListenerContext context();
 
         /// Returns the executor that runs expensive work in request order.
@@ -158,6 +161,9 @@ final class InFlightRequest implements KafkaCall {
                     new ApiVersionsHandler(handlers).buildResponse(Errors.UNSUPPORTED_VERSION));
         }
         var header = new RequestHeaderData(accessor, api.requestHeaderVersion(version));
+        if (api == KafkaApi.API_VERSIONS && host.context().isInternal()) {
+            ContextField.read(header).ifPresent(host::setCaller);
+        }
         return new InFlightRequest(host, registration, header, accessor, frame, null);
     }
 
@@ -180,7 +186,9 @@ final class InFlightRequest implements KafkaCall {
     /// Parses the body and runs the handler. Event loop only.
     void start(ResponseQueue.Slot responseSlot) {
         slot = responseSlot;
-        host.context().metrics().kafkaRequests(registration.api().name(), 1);
+        if (!host.context().isInternal()) {
+            host.context().metrics().kafkaRequests(registration.api().name(), 1);
+        }
         if (errorResponse != null) {
             respond(errorResponse);
             return;

@@ -32,7 +32,7 @@ public final class KafkaAdapter implements ProtocolDetector.AlternateProtocol {
             KafkaHandlerRegistry handlers,
             OpenStreamRegistry streams) {
         this.context = context;
-        this.handlers = handlers.withOverrides(new KafkaHandlerRegistry());
+        this.handlers = handlers;
         this.streams = streams;
         this.handlers.register(
                 KafkaApi.API_VERSIONS,

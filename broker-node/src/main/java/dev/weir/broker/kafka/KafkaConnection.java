@@ -57,7 +57,7 @@ final class KafkaConnection extends ChannelDuplexHandler
 
     private final KafkaListenerContext context;
     private final KafkaHandlerRegistry handlers;
-    private final RequestContext caller;
+    private volatile RequestContext caller;
     private final OpenStreamRegistry streams;
     private final SerialExecutor orderedExecutor;
     private final ResponseQueue responses = new ResponseQueue();
@@ -105,7 +105,7 @@ final class KafkaConnection extends ChannelDuplexHandler
                 .addBefore(ctx.name(), null, new FlushConsolidationHandler(MAX_FLUSHES, true));
         isOpen = true;
         streams.add(this);
-        context.metrics().kafkaConnections(1);
+
         boolean isOverLimit = context.addConnections(1) > context.maxConnections();
         if (isOverLimit) {
             context.metrics().connectionRejected();
@@ -137,7 +137,7 @@ final class KafkaConnection extends ChannelDuplexHandler
         isStopping = true;
         streams.remove(this);
         context.addConnections(-1);
-        context.metrics().kafkaConnections(-1);
+
         inbound.forEach(ByteBuf::release);
         inbound.clear();
         frames.close();
@@ -344,6 +344,11 @@ final class KafkaConnection extends ChannelDuplexHandler
     @Override
     public RequestContext caller() {
         return caller;
+    }
+
+    @Override
+    public void setCaller(RequestContext client) {
+        caller = client;
     }
 
     @Override

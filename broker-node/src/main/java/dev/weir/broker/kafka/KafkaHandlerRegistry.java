@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /// Maps Kafka API keys to their handlers. It is filled before the first connection is accepted and
 /// only read afterwards.
@@ -35,12 +36,6 @@ public final class KafkaHandlerRegistry {
             request.read(bytes, call.version());
             return () -> handler.handle(request, call);
         }
-
-        @SuppressWarnings(
-                "unchecked") // The caller passes the request class that belongs to this API.
-        void handle(ApiMessage request, KafkaCall call) {
-            handler.handle((Q) request, call);
-        }
     }
 
     /// Registers the handler of an API whose requests run one at a time per connection.
@@ -57,22 +52,15 @@ public final class KafkaHandlerRegistry {
         return add(new Registration<>(api, newRequest, handler, true));
     }
 
-    /// Returns a copy of this registry with the handlers of `overrides` added or substituted.
-    public KafkaHandlerRegistry withOverrides(KafkaHandlerRegistry overrides) {
-        var all = new KafkaHandlerRegistry();
-        all.byKey.putAll(byKey);
-        all.byKey.putAll(overrides.byKey);
-        return all;
-    }
-
-    /// Passes an already parsed request to its handler.
-    ///
-    /// @throws IllegalArgumentException if no handler is registered for `api`
-    public void handle(KafkaApi api, ApiMessage request, KafkaCall call) {
-        find(api.key())
-                .orElseThrow(
-                        () -> new IllegalArgumentException("no handler is registered for " + api))
-                .handle(request, call);
+    /// Replaces the registered handler of an API with one that is derived from it.
+    @SuppressWarnings("unchecked") // The caller passes the request class that belongs to this API.
+    public <Q extends ApiMessage> void wrap(
+            KafkaApi api, UnaryOperator<KafkaApiHandler<Q>> wrapper) {
+        var old = (Registration<Q>) find(api.key()).orElseThrow();
+        byKey.put(
+                api.key(),
+                new Registration<>(
+                        api, old.newRequest, wrapper.apply(old.handler), old.isPipelined));
     }
 
     private KafkaHandlerRegistry add(Registration<?> registration) {

@@ -35,6 +35,10 @@ public record KafkaListenerContext(
 
     /// Adds `delta` to the listener's connection count and returns the new count.
     int addConnections(int delta) {
-        return isInternal ? metrics.nodeConnections(delta) : metrics.connections(delta);
+        if (isInternal) {
+            return metrics.nodeConnections(delta);
+        }
+        metrics.kafkaConnections(delta);
+        return metrics.connections(delta);
     }
 }

@@ -5,19 +5,39 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestNode;
 import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.net.ContextHeader;
+import dev.weir.broker.security.Authorizer;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
 import dev.weir.kafka.KafkaApi;
+import dev.weir.record.Compression;
+
+import io.netty.buffer.ByteBufUtil;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.GroupListing;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.DeleteGroupsRequestData;
+import org.apache.kafka.common.message.DeleteGroupsResponseData;
+import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.DescribeGroupsResponseData;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocol;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -26,15 +46,30 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// Tests Kafka clients that can reach only one of three nodes, through a forwarded port.
 class KafkaGatewayTest {
+
+    private static final String CLIENT_HOST = "127.0.0.2";
+    private static final int GATEWAY = 2;
+
+    /// An authorization of the client at [#CLIENT_HOST].
+    private record Check(boolean isForwarded, String topic, String protocol) {}
+
+    private static final Set<Check> CHECKS = ConcurrentHashMap.newKeySet();
 
     @TempDir private static Path directory;
 
@@ -47,7 +82,17 @@ class KafkaGatewayTest {
     static void start() throws IOException {
         bootstrap = "127.0.0.1:" + TestNode.freePort();
         cluster = ThreeNodeCluster.start(directory, Map.of("kafka.advertised.address", bootstrap));
-        port = PortForwarder.open(bootstrap, cluster.node(2).port());
+        cluster.useAuthorizer(
+                (caller, action) -> {
+                    if (action.resource() instanceof Authorizer.Resource.Topic(var topic)
+                            && caller.host().equals(CLIENT_HOST)) {
+                        CHECKS.add(new Check(caller.isForwarded(), topic, caller.protocol()));
+                        return !topic.startsWith("secret");
+                    }
+                    return true;
+                });
+
+        port = PortForwarder.open(bootstrap, cluster.node(GATEWAY).port());
         client = WeirClient.connect("127.0.0.1:" + cluster.node(1).port());
     }
 
@@ -139,14 +184,9 @@ class KafkaGatewayTest {
                                                                 .setTopics(null))
                                         .toList());
 
-        // The request fails for some groups until all coordinators have loaded their partitions.
-        long endNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+        awaitCoordinators(names);
+
         var groups = fetchOffsets(request);
-        while (groups.stream().anyMatch(group -> group.errorCode() != 0)
-                && System.nanoTime() - endNs < 0) {
-            Thread.sleep(50);
-            groups = fetchOffsets(request);
-        }
 
         assertThat(groups).extracting(OffsetFetchResponseGroup::errorCode).containsOnly((short) 0);
         assertThat(groups)
@@ -154,9 +194,256 @@ class KafkaGatewayTest {
                 .containsExactlyInAnyOrderElementsOf(names);
     }
 
+    /// Waits until the groups' coordinators have loaded their partitions; the admin client retries.
+    private static void awaitCoordinators(List<String> groups) throws Exception {
+        try (var admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
+            admin.listConsumerGroupOffsets(
+                            groups.stream()
+                                    .collect(
+                                            Collectors.toMap(
+                                                    group -> group,
+                                                    _ -> new ListConsumerGroupOffsetsSpec())))
+                    .all()
+                    .get();
+        }
+    }
+
+    private static RawKafkaClient connect(int port) throws IOException {
+        return new RawKafkaClient(port, InetAddress.getByName(CLIENT_HOST));
+    }
+
+    private static RawKafkaClient connect() throws IOException {
+        return connect(cluster.node(GATEWAY).port());
+    }
+
+    /// Creates a topic of which each node leads one partition, and returns a request with one batch
+    /// for each.
+    private static ProduceRequestData createTopic(String topic, int acks) {
+        client.admin().createTopic(new NewTopic(topic, 3, 1, Map.of()), false);
+        cluster.awaitMetadataSync();
+        assertThat(client.admin().describeTopic(topic).partitions())
+                .flatExtracting(partition -> partition.replicas())
+                .containsExactlyInAnyOrder(1, 2, 3);
+        assertThat(endOffsets(topic)).as("the leaders are ready").containsOnly(0L);
+        return produce(topic, acks);
+    }
+
+    private static ProduceRequestData produce(String topic, int acks) {
+        var batches =
+                IntStream.range(0, 3)
+                        .mapToObj(
+                                index ->
+                                        RecordRequestFactory.produce(
+                                                acks,
+                                                topic,
+                                                index,
+                                                RecordRequestFactory.batch(
+                                                        Compression.NONE, "value")))
+                        .toList();
+        var partitions =
+                batches.stream()
+                        .map(each -> each.topicData().iterator().next().partitionData().getFirst())
+                        .toList();
+        batches.getFirst().topicData().iterator().next().setPartitionData(partitions);
+        return batches.getFirst();
+    }
+
+    private static List<Long> endOffsets(String topic) {
+        try (var consumer =
+                new KafkaConsumer<>(
+                        Map.<String, Object>of("bootstrap.servers", bootstrap),
+                        new StringDeserializer(),
+                        new StringDeserializer())) {
+            return List.copyOf(
+                    consumer.endOffsets(
+                                    IntStream.range(0, 3)
+                                            .mapToObj(n -> new TopicPartition(topic, n))
+                                            .toList())
+                            .values());
+        }
+    }
+
+    private static List<Errors> errors(RawKafkaClient raw, ProduceRequestData request) {
+        var topics = raw.call(KafkaApi.PRODUCE, 11, request, new ProduceResponseData()).responses();
+        assertThat(topics).hasSize(1);
+        return topics.iterator().next().partitionResponses().stream()
+                .map(result -> Errors.forCode(result.errorCode()))
+                .toList();
+    }
+
+    private static double metric(int node, String name) {
+        var line =
+                Pattern.compile("(?m)^" + Pattern.quote(name) + " (\\S+)$")
+                        .matcher(cluster.node(node).scrapeMetrics());
+        assertThat(line.find()).as(name).isTrue();
+        return Double.parseDouble(line.group(1));
+    }
+
+    @Test
+    void leadersAuthorizeTheClientAndOnlyTheGatewayCountsItsRequest() throws IOException {
+        var request = createTopic("counted", -1);
+        var names =
+                List.of(
+                        "weir_produce_requests_total",
+                        "weir_kafka_requests_total{request=\"produce\"}");
+        Supplier<List<Double>> counts =
+                () ->
+                        names.stream()
+                                .flatMap(name -> Stream.of(1, 2, 3).map(node -> metric(node, name)))
+                                .toList();
+        var before = counts.get();
+
+        try (var raw = connect()) {
+            assertThat(errors(raw, request)).containsExactly(Errors.NONE, Errors.NONE, Errors.NONE);
+            assertThat(metric(1, "weir_kafka_open_connections")).isZero();
+        }
+
+        var after = counts.get();
+        assertThat(IntStream.range(0, 6).mapToObj(n -> after.get(n) - before.get(n)))
+                .containsExactly(0.0, 1.0, 0.0, 0.0, 1.0, 0.0);
+        assertThat(CHECKS)
+                .contains(
+                        new Check(false, "counted", "kafka"), new Check(true, "counted", "kafka"));
+    }
+
+    @Test
+    void requestForUnauthorizedTopicNeverLeavesTheGateway() throws IOException {
+        var request = createTopic("secret", -1);
+
+        try (var raw = connect()) {
+            assertThat(errors(raw, request))
+                    .containsOnly(Errors.TOPIC_AUTHORIZATION_FAILED)
+                    .isEqualTo(errors(raw, produce("secret-missing", -1)));
+        }
+
+        assertThat(CHECKS)
+                .filteredOn(check -> check.topic().equals("secret"))
+                .extracting(Check::isForwarded)
+                .containsOnly(false);
+    }
+
+    @Test
+    void contextFieldIsOptionalOnTheInternalListenerAndIgnoredOnTheClientListener()
+            throws IOException {
+        var request = produce("secret-forged", -1);
+        var node = ContextHeader.encode(RequestContext.ofNode(1), 0);
+
+        try (var internal = connect(cluster.internalAddress(GATEWAY).port());
+                var external = connect()) {
+            assertThat(errors(internal, request))
+                    .as("an older gateway")
+                    .containsOnly(Errors.TOPIC_AUTHORIZATION_FAILED);
+            for (var raw : List.of(internal, external)) {
+                greet(raw, node);
+                var _ = raw.receive();
+            }
+
+            assertThat(errors(internal, request)).containsOnly(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+            assertThat(errors(external, request)).containsOnly(Errors.TOPIC_AUTHORIZATION_FAILED);
+            greet(internal, new byte[] {-1});
+            assertThat(internal.isClosed()).as("closed after a malformed context").isTrue();
+        }
+    }
+
+    private static void greet(RawKafkaClient raw, byte[] context) {
+        for (var part : ContextField.greeting(context)) {
+            raw.sendBytes(ByteBufUtil.getBytes(part));
+            part.release();
+        }
+    }
+
+    @Test
+    void describedMembersHaveTheClientsOwnIdAndHost() throws Exception {
+        var names = IntStream.range(0, 8).mapToObj(n -> "described-" + n).toList();
+        awaitCoordinators(names);
+        var members = new ArrayList<RawKafkaClient>();
+        try (var raw = connect()) {
+            for (var name : names) {
+                var join =
+                        new JoinGroupRequestData()
+                                .setGroupId(name)
+                                .setProtocolType("test")
+                                .setSessionTimeoutMs(30_000)
+                                .setRebalanceTimeoutMs(30_000);
+                join.protocols().add(new JoinGroupRequestProtocol().setName("test"));
+                members.add(connect());
+                var _ = members.getLast().send(KafkaApi.JOIN_GROUP, 3, join);
+            }
+            members.forEach(RawKafkaClient::receive);
+
+            var groups =
+                    raw.call(
+                                    KafkaApi.DESCRIBE_GROUPS,
+                                    5,
+                                    new DescribeGroupsRequestData().setGroups(names),
+                                    new DescribeGroupsResponseData())
+                            .groups();
+
+            assertThat(groups)
+                    .flatExtracting(group -> group.members())
+                    .hasSize(names.size())
+                    .allSatisfy(
+                            member -> {
+                                assertThat(member.clientId()).isEqualTo("raw");
+                                assertThat(member.clientHost()).endsWith(CLIENT_HOST);
+                            });
+            var deleted =
+                    raw.call(
+                            KafkaApi.DELETE_GROUPS,
+                            2,
+                            new DeleteGroupsRequestData().setGroupsNames(names),
+                            new DeleteGroupsResponseData());
+            assertThat(deleted.results())
+                    .extracting(result -> result.groupId())
+                    .containsExactlyInAnyOrderElementsOf(names);
+        } finally {
+            members.forEach(RawKafkaClient::close);
+        }
+    }
+
+    @Test
+    void batchesWithAcksZeroAreStoredAfterTheClientDisconnects() throws IOException {
+        var request = createTopic("unacknowledged", 0);
+
+        try (var raw = connect()) {
+            var _ = raw.send(KafkaApi.PRODUCE, 11, request);
+        }
+
+        assertThat(KafkaClientTestUtils.consume(bootstrap, "unacknowledged", 3, 3)).hasSize(3);
+    }
+
+    @Test
+    void errorsOfLeadersNameNoOtherBroker() throws Exception {
+        var partition = new TopicPartition("hinted", 0);
+        var request = RecordRequestFactory.fetch("", 0, 0);
+        try (var admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
+            var topic =
+                    new org.apache.kafka.clients.admin.NewTopic("hinted", Map.of(0, List.of(1, 3)));
+            request.topics()
+                    .getFirst()
+                    .setTopicId(admin.createTopics(List.of(topic)).topicId("hinted").get());
+            var swapped = Optional.of(new NewPartitionReassignment(List.of(3, 1)));
+            admin.alterPartitionReassignments(Map.of(partition, swapped)).all().get();
+            admin.electLeaders(ElectionType.PREFERRED, Set.of(partition)).partitions().get();
+        }
+        cluster.awaitMetadataSync();
+        // A leader that sees an old epoch names itself and its address (KIP-951).
+        request.topics().getFirst().partitions().getFirst().setCurrentLeaderEpoch(0);
+
+        try (var raw = connect()) {
+            var response = raw.call(KafkaApi.FETCH, 16, request, new FetchResponseData());
+
+            var result = response.responses().getFirst().partitions().getFirst();
+            assertThat(Errors.forCode(result.errorCode()))
+                    .isIn(Errors.FENCED_LEADER_EPOCH, Errors.NOT_LEADER_OR_FOLLOWER);
+            assertThat(result.currentLeader().leaderId()).isEqualTo(-1);
+            assertThat(response.nodeEndpoints()).isEmpty();
+        }
+    }
+
     private static List<OffsetFetchResponseGroup> fetchOffsets(OffsetFetchRequestData request)
             throws IOException {
-        try (var raw = new RawKafkaClient(cluster.node(2).port())) {
+        try (var raw = new RawKafkaClient(cluster.node(GATEWAY).port())) {
             return raw.call(KafkaApi.OFFSET_FETCH, 8, request, new OffsetFetchResponseData())
                     .groups();
         }

@@ -12,13 +12,14 @@ import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 
 /// A minimal Kafka protocol client on a plain socket, for sending requests and bytes that a real
 /// client would not send.
-final class RawKafkaClient implements AutoCloseable {
+public final class RawKafkaClient implements AutoCloseable {
 
     private static final int TIMEOUT_MS = 20_000;
 
@@ -26,8 +27,13 @@ final class RawKafkaClient implements AutoCloseable {
     private int nextCorrelationId;
 
     RawKafkaClient(int port) {
+        this(port, InetAddress.getLoopbackAddress());
+    }
+
+    /// Connects from the local address `from`.
+    public RawKafkaClient(int port, InetAddress from) {
         try {
-            socket = new Socket("127.0.0.1", port);
+            socket = new Socket("127.0.0.1", port, from, 0);
             socket.setSoTimeout(TIMEOUT_MS);
             socket.setTcpNoDelay(true);
         } catch (IOException e) {
@@ -102,7 +108,7 @@ final class RawKafkaClient implements AutoCloseable {
     }
 
     /// Sends a request, waits for its response, and parses the response into `empty`.
-    <T extends ApiMessage> T call(KafkaApi api, int version, ApiMessage body, T empty) {
+    public <T extends ApiMessage> T call(KafkaApi api, int version, ApiMessage body, T empty) {
         int id = send(api, version, body);
         var response = receive();
         if (response.correlationId() != id) {

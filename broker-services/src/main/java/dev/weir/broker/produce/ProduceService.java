@@ -2,6 +2,7 @@
 package dev.weir.broker.produce;
 
 import dev.weir.broker.limits.RequestResources;
+import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.produce.wire.UpstreamProduceStream;
 import dev.weir.broker.routing.LeaderRouter;
 import dev.weir.broker.routing.RequestPartitionResolver;
@@ -49,6 +50,11 @@ public final class ProduceService {
     /// this node does not lead is rejected with an error that names the leader.
     public ProduceSession openLeaderOnlySession(RequestContext caller) {
         return new ProduceSession(resolver, resources.meters(caller), caller, null);
+    }
+
+    /// Returns the meters that count the caller's requests.
+    public RequestMeters meters(RequestContext caller) {
+        return resources.meters(caller);
     }
 
     /// Chooses the partition for all keyless records of one request. It rotates between requests

@@ -87,7 +87,7 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
                 batches.add(batch);
             }
         }
-        meters.produceReceived(sizeBytes);
+        produceService.meters(call.caller()).produceReceived(sizeBytes);
         pending.remaining.set(batches.size() + 1);
         pending.unreleased.set(batches.size());
         // Compressed batches are decompressed for validation, which is slow.
@@ -287,6 +287,7 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
 
         @Override
         public void onRejected(ApiError error) {
+            // Counted here also behind a gateway, which sees only the less precise Kafka code.
             meters.rejected("produce", error.reason().name());
             result.setErrorMessage(error.message());
             complete(isChecksumError(error) ? Errors.CORRUPT_MESSAGE : KafkaErrors.ofLookup(error));

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.dns;
+package dev.weir.broker.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import dev.weir.broker.TestHostResolverProvider;
-import dev.weir.broker.net.EventLoops;
 
 import org.junit.jupiter.api.Test;
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.dns;
+package dev.weir.broker.net;
 
 import dev.weir.client.net.FallbackDnsCache;
 

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka;
+
+import dev.weir.broker.net.ContextHeader;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.kafka.KafkaApi;
+import dev.weir.kafka.KafkaFrameCodec;
+import dev.weir.mailbox.StreamTimer;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.RequestHeaderData;
+import org.apache.kafka.common.protocol.types.RawTaggedField;
+
+import java.util.List;
+import java.util.Optional;
+
+/// Carries a client's [ContextHeader] from a gateway to another node, as a tagged header field of
+/// the ApiVersions request that opens the connection. Older nodes ignore the field.
+public final class ContextField {
+
+    /// Far above the tags that Kafka assigns.
+    private static final int TAG = 0x5745;
+
+    private static final short VERSION = 3;
+
+    private ContextField() {}
+
+    /// Returns the frame of the request that carries `context`.
+    public static List<ByteBuf> greeting(byte[] context) {
+        var request =
+                new ApiVersionsRequestData()
+                        .setClientSoftwareName("weir")
+                        .setClientSoftwareVersion("1");
+        return KafkaFrameCodec.encodeRequest(
+                ByteBufAllocator.DEFAULT,
+                KafkaApi.API_VERSIONS,
+                VERSION,
+                0,
+                "weir-gateway",
+                request,
+                new RawTaggedField(TAG, context));
+    }
+
+    /// Returns the context in a request header. It must be trusted only on the internal listener.
+    ///
+    /// @throws ApiException if the field is malformed
+    static Optional<RequestContext> read(RequestHeaderData header) {
+        return header.unknownTaggedFields().stream()
+                .filter(field -> field.tag() == TAG)
+                .findFirst()
+                .map(
+                        field ->
+                                ContextHeader.decode(
+                                        field.data(),
+                                        RequestContext.Source.OTHER_NODE,
+                                        StreamTimer.nowMs()));
+    }
+}

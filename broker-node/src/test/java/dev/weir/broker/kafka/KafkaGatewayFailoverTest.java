@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.TestNode;
+import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.client.WeirClient;
+import dev.weir.kafka.KafkaApi;
+import dev.weir.record.Compression;
+
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/// Tests a Kafka gateway while the leader of a partition stops.
+@Tag("long")
+class KafkaGatewayFailoverTest {
+
+    private static final int IN_FLIGHT = 5;
+
+    @Test
+    void pipelinedBatchesAreStoredAtMostOnceAndInOrder(@TempDir Path directory) throws IOException {
+        var address = "127.0.0.1:" + TestNode.freePort();
+        try (var cluster =
+                ThreeNodeCluster.start(directory, Map.of("kafka.advertised.address", address))) {
+            cluster.createTopic("orders", 1);
+            cluster.awaitMetadataSync();
+            int leader;
+            try (var client = WeirClient.connect("127.0.0.1:" + cluster.node(1).port())) {
+                leader =
+                        client.admin()
+                                .describeTopic("orders")
+                                .partitions()
+                                .getFirst()
+                                .replicas()
+                                .getFirst();
+            }
+            int gateway = cluster.node(leader % 3 + 1).port();
+            try (var raw = new RawKafkaClient(gateway);
+                    var _ = PortForwarder.open(address, gateway)) {
+                var results = new ArrayList<PartitionProduceResponse>();
+                produceUntilStored(raw, results);
+                var stopped = CompletableFuture.runAsync(() -> cluster.stop(leader));
+                while (!stopped.isDone()) {
+                    produceUntilStored(raw, results);
+                }
+                produceUntilStored(raw, results);
+
+                int count = (int) results.getLast().baseOffset() + 1;
+                var stored =
+                        KafkaClientTestUtils.consume(address, "orders", 1, count).stream()
+                                .map(Integer::valueOf)
+                                .toList();
+                assertThat(stored).hasSize(count).isSorted().doesNotHaveDuplicates();
+                for (int value = 0; value < results.size(); value++) {
+                    var result = results.get(value);
+                    assertThat(result.currentLeader().leaderId()).isEqualTo(-1);
+                    if (result.errorCode() == Errors.NONE.code()) {
+                        assertThat(stored.get((int) result.baseOffset())).isEqualTo(value);
+                    } else if (result.errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code()) {
+                        assertThat(Collections.binarySearch(stored, value)).isNegative();
+                    }
+                }
+            }
+        }
+    }
+
+    /// Sends bursts of batches, whose values count up, until the last one of a burst is stored.
+    private static void produceUntilStored(
+            RawKafkaClient raw, List<PartitionProduceResponse> results) {
+        long endNs = System.nanoTime() + Duration.ofSeconds(60).toNanos();
+        do {
+            assertThat(endNs - System.nanoTime()).as("time left to find a leader").isPositive();
+            for (int n = 0; n < IN_FLIGHT; n++) {
+                var batch =
+                        RecordRequestFactory.batch(
+                                Compression.NONE, String.valueOf(results.size() + n));
+                var _ =
+                        raw.send(
+                                KafkaApi.PRODUCE,
+                                11,
+                                RecordRequestFactory.produce(-1, "orders", 0, batch));
+            }
+            for (int n = 0; n < IN_FLIGHT; n++) {
+                var response = raw.receive().as(new ProduceResponseData(), KafkaApi.PRODUCE, 11);
+                assertThat(response.nodeEndpoints()).isEmpty();
+                results.add(response.responses().iterator().next().partitionResponses().getFirst());
+            }
+        } while (results.getLast().errorCode() != Errors.NONE.code());
+    }
+}

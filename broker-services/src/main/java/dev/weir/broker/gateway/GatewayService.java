@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.gateway;
+
+import static dev.weir.broker.group.GroupCoordinator.OFFSETS_TOPIC;
+
+import dev.weir.broker.coordinator.CoordinatorTopic;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.gateway.GatewaySession.Exchange;
+import dev.weir.broker.limits.RequestResources;
+import dev.weir.broker.metrics.RequestMeters;
+import dev.weir.broker.net.ContextHeader;
+import dev.weir.broker.routing.LeaderRouter;
+import dev.weir.broker.routing.RouteTarget;
+import dev.weir.broker.routing.core.Leadership;
+import dev.weir.broker.security.AccessControl;
+import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.RequestedTopic;
+import dev.weir.broker.security.ResolvedTopic;
+import dev.weir.mailbox.StreamTimer;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.TopicImage;
+
+import io.netty.bootstrap.Bootstrap;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/// Finds the partitions whose leaders serve a gateway's requests, and opens its sessions.
+///
+/// Thread-safe; never blocks.
+public final class GatewayService {
+
+    private final LeaderRouter router;
+    private final Supplier<ClusterImage> image;
+    private final AccessControl access;
+    private final RequestResources resources;
+    private final Class<? extends Channel> channelType;
+
+    /// @param channelType the Netty channel class for connections to other nodes
+    public GatewayService(
+            LeaderRouter router,
+            Supplier<ClusterImage> image,
+            AccessControl access,
+            RequestResources resources,
+            Class<? extends Channel> channelType) {
+        this.router = router;
+        this.image = image;
+        this.access = access;
+        this.resources = resources;
+        this.channelType = channelType;
+    }
+
+    /// Opens the session of a client connection.
+    ///
+    /// @param loop the event loop of that connection
+    /// @param greeting encodes the first request of a connection to another node, which must carry
+    ///   the given [ContextHeader] value. Its response is ignored
+    public GatewaySession openSession(
+            RequestContext caller, EventLoop loop, Function<byte[], List<ByteBuf>> greeting) {
+        return new GatewaySession(
+                router,
+                caller,
+                loop,
+                nodeId -> {
+                    var broker = image.get().brokers().broker(nodeId).orElse(null);
+                    if (broker == null) {
+                        return null;
+                    }
+                    var connection =
+                            new PeerConnection(
+                                    nodeId,
+                                    broker.registration().internalEndpoint(),
+                                    new Bootstrap().group(loop).channel(channelType));
+                    var context = greeting.apply(ContextHeader.encode(caller, StreamTimer.nowMs()));
+                    var _ =
+                            connection.send(
+                                    new Exchange<>(context, _ -> true, null, (_, _) -> true));
+                    return connection;
+                });
+    }
+
+    /// Returns the id of this node.
+    public int nodeId() {
+        return router.nodeId();
+    }
+
+    /// Returns the meters that count the caller's requests.
+    public RequestMeters meters(RequestContext caller) {
+        return resources.meters(caller);
+    }
+
+    /// Returns the node that leads a partition, or this node if none does.
+    public int leader(RouteTarget target) {
+        return router.leader(target.partition()) instanceof Leadership.Leader(int nodeId, _)
+                ? nodeId
+                : nodeId();
+    }
+
+    /// Returns a topic, or empty if it is unknown or the caller may not perform `operation` on it.
+    /// Such entries stay on this node, so the state of their leaders cannot affect the response.
+    public Optional<ResolvedTopic> topic(
+            RequestContext caller, Operation operation, RequestedTopic topic) {
+        try {
+            return Optional.of(
+                    ResolvedTopic.of(access.resolveTopic(image.get(), topic, caller, operation)));
+        } catch (ApiException _) {
+            return Optional.empty();
+        }
+    }
+
+    /// Returns the partition whose leader coordinates a group, or empty before the first group.
+    public Optional<RouteTarget> coordinator(String group) {
+        var topic = OFFSETS_TOPIC.find(image.get());
+        return topic.map(
+                found -> target(found, CoordinatorTopic.partitionOf(group, found).partition()));
+    }
+
+    /// Returns all partitions whose leaders coordinate groups.
+    public List<RouteTarget> coordinators() {
+        var topic = OFFSETS_TOPIC.find(image.get()).orElse(null);
+        return topic == null
+                ? List.of()
+                : IntStream.range(0, topic.partitions().size())
+                        .mapToObj(index -> target(topic, index))
+                        .toList();
+    }
+
+    private static RouteTarget target(TopicImage topic, int partition) {
+        return RouteTarget.of(ResolvedTopic.of(topic), partition, OptionalInt.empty());
+    }
+}
