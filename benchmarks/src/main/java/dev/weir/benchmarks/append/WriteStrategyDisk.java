@@ -3,6 +3,7 @@ package dev.weir.benchmarks.append;
 
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.DiskFile;
+import dev.weir.log.disk.ForwardingDisk;
 import dev.weir.log.disk.MappedBytes;
 import dev.weir.log.disk.RealDisk;
 
@@ -20,11 +21,10 @@ import java.util.concurrent.atomic.LongAdder;
 
 /// A [Disk] for the append benchmark that delegates to the real disk but preallocates and writes
 /// segment files according to a [WriteStrategy].
-final class WriteStrategyDisk implements Disk {
+final class WriteStrategyDisk extends ForwardingDisk {
 
     private static final long PAGE = 4096;
 
-    private final Disk disk = new RealDisk();
     private final WriteStrategy strategy;
     private final long maxMappedBytes;
     private final LongAdder prepared = new LongAdder();
@@ -35,6 +35,7 @@ final class WriteStrategyDisk implements Disk {
     ///
     /// @param maxMappedBytes the size of each mapping; no file may grow larger
     WriteStrategyDisk(WriteStrategy strategy, long maxMappedBytes) {
+        super(new RealDisk());
         this.strategy = strategy;
         this.maxMappedBytes = maxMappedBytes;
     }
@@ -70,59 +71,10 @@ final class WriteStrategyDisk implements Disk {
         }
     }
 
+    /// Returns empty, so that every file is flushed on its own.
     @Override
-    public DiskFile open(Path file) {
-        return disk.open(file);
-    }
-
-    @Override
-    public boolean exists(Path path) {
-        return disk.exists(path);
-    }
-
-    @Override
-    public boolean isDirectory(Path path) {
-        return disk.isDirectory(path);
-    }
-
-    @Override
-    public Optional<FileStatus> status(Path file) {
-        return disk.status(file);
-    }
-
-    @Override
-    public List<Path> list(Path directory) {
-        return disk.list(directory);
-    }
-
-    @Override
-    public void createDirectories(Path directory) {
-        disk.createDirectories(directory);
-    }
-
-    @Override
-    public void rename(Path from, Path to) {
-        disk.rename(from, to);
-    }
-
-    @Override
-    public void delete(Path path) {
-        disk.delete(path);
-    }
-
-    @Override
-    public void syncDirectory(Path directory) {
-        disk.syncDirectory(directory);
-    }
-
-    @Override
-    public long usableBytes(Path directory) {
-        return disk.usableBytes(directory);
-    }
-
-    @Override
-    public Lock lock(Path directory) {
-        return disk.lock(directory);
+    public Optional<Volume> volume(Path directory) {
+        return Optional.empty();
     }
 
     private final class StrategyFile implements DiskFile {

@@ -18,9 +18,8 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 /// - A file that was deleted or replaced stays open until its owner closes it.
 ///
 /// All renames and deletions must go through this instance. Thread-safe.
-public final class PooledDisk implements Disk {
+public final class PooledDisk extends ForwardingDisk {
 
-    private final Disk disk;
     private final FileDescriptorPool pool;
 
     /// Prevents a rename or deletion while a file is being reopened by name.
@@ -29,7 +28,7 @@ public final class PooledDisk implements Disk {
     /// @param disk the underlying disk
     /// @param maxOpenFiles the maximum number of open file descriptors, at least 1
     public PooledDisk(Disk disk, int maxOpenFiles) {
-        this.disk = disk;
+        super(disk);
         this.pool = new FileDescriptorPool(maxOpenFiles);
     }
 
@@ -67,28 +66,8 @@ public final class PooledDisk implements Disk {
     }
 
     @Override
-    public boolean exists(Path path) {
-        return disk.exists(path);
-    }
-
-    @Override
-    public boolean isDirectory(Path path) {
-        return disk.isDirectory(path);
-    }
-
-    @Override
-    public Optional<FileStatus> status(Path file) {
-        return disk.status(file);
-    }
-
-    @Override
     public List<Path> list(Path directory) {
         return pool.withDescriptor(() -> disk.list(directory));
-    }
-
-    @Override
-    public void createDirectories(Path directory) {
-        disk.createDirectories(directory);
     }
 
     @Override
@@ -134,11 +113,6 @@ public final class PooledDisk implements Disk {
     }
 
     @Override
-    public long usableBytes(Path directory) {
-        return disk.usableBytes(directory);
-    }
-
-    @Override
     public Optional<Volume> volume(Path directory) {
         return disk.volume(directory).map(PooledVolume::new);
     }
@@ -163,10 +137,5 @@ public final class PooledDisk implements Disk {
         public void close() {
             volume.close();
         }
-    }
-
-    @Override
-    public Lock lock(Path directory) {
-        return disk.lock(directory);
     }
 }

@@ -6,7 +6,6 @@ import dev.weir.log.LogException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 
 /// A [Disk] decorator that stops record data from using the last free bytes of a file system. The
 /// reserve is kept for checkpoint files and the cluster metadata, without which no topic could be
@@ -18,12 +17,11 @@ import java.util.Optional;
 /// immediately.
 ///
 /// Thread-safe.
-public final class ReservedSpaceDisk implements Disk {
+public final class ReservedSpaceDisk extends ForwardingDisk {
 
     /// The growth between two checks of the free space, in bytes.
     static final long CHECK_INTERVAL_BYTES = 8L << 20;
 
-    private final Disk disk;
     private final long reservedBytes;
     private final List<String> suffixes;
 
@@ -35,7 +33,7 @@ public final class ReservedSpaceDisk implements Disk {
     /// @param suffixes the name suffixes of the files that must not use the reserve. The name at
     ///   the time a file is created or opened applies, regardless of later renames.
     public ReservedSpaceDisk(Disk disk, long reservedBytes, String... suffixes) {
-        this.disk = disk;
+        super(disk);
         this.reservedBytes = reservedBytes;
         this.suffixes = List.of(suffixes);
     }
@@ -56,58 +54,8 @@ public final class ReservedSpaceDisk implements Disk {
     }
 
     @Override
-    public boolean exists(Path path) {
-        return disk.exists(path);
-    }
-
-    @Override
-    public boolean isDirectory(Path path) {
-        return disk.isDirectory(path);
-    }
-
-    @Override
-    public Optional<FileStatus> status(Path file) {
-        return disk.status(file);
-    }
-
-    @Override
-    public List<Path> list(Path directory) {
-        return disk.list(directory);
-    }
-
-    @Override
-    public void createDirectories(Path directory) {
-        disk.createDirectories(directory);
-    }
-
-    @Override
-    public void rename(Path from, Path to) {
-        disk.rename(from, to);
-    }
-
-    @Override
-    public void delete(Path path) {
-        disk.delete(path);
-    }
-
-    @Override
-    public void syncDirectory(Path directory) {
-        disk.syncDirectory(directory);
-    }
-
-    @Override
     public long usableBytes(Path directory) {
         return Math.max(0, disk.usableBytes(directory) - reservedBytes);
-    }
-
-    @Override
-    public Optional<Volume> volume(Path directory) {
-        return disk.volume(directory);
-    }
-
-    @Override
-    public Lock lock(Path directory) {
-        return disk.lock(directory);
     }
 
     private synchronized void checkGrowth(Path file, long growthBytes) {
