@@ -247,10 +247,7 @@ public final class Admin {
         var request =
                 DescribeConfigsRequest.newBuilder().setScope(ProtoConverter.scope(scope)).build();
         var response =
-                rpc.query(
-                        channel ->
-                                rpc.withAttemptDeadline(AdminServiceGrpc.newBlockingStub(channel))
-                                        .describeConfigs(request));
+                rpc.query(AdminServiceGrpc::newBlockingStub, stub -> stub.describeConfigs(request));
         return response.getConfigsList().stream().map(ProtoConverter::config).toList();
     }
 
@@ -373,12 +370,7 @@ public final class Admin {
 
     private VoterChange changeVoters(
             Function<AdminServiceBlockingStub, dev.weir.api.v1.VoterChange> change) {
-        return VoterChange.of(
-                rpc.mutateIdempotently(
-                        channel ->
-                                change.apply(
-                                        rpc.withDeadline(
-                                                AdminServiceGrpc.newBlockingStub(channel)))));
+        return VoterChange.of(rpc.mutateIdempotently(AdminServiceGrpc::newBlockingStub, change));
     }
 
     /// Adds a voter to the metadata quorum. The node must already be running, and catches up before
@@ -458,10 +450,8 @@ public final class Admin {
     /// now.
     public List<NodeDescription> describeNodes() {
         return rpc.query(
-                        channel ->
-                                rpc.withAttemptDeadline(
-                                                ClusterStatusServiceGrpc.newBlockingStub(channel))
-                                        .describeNodes(DescribeNodesRequest.getDefaultInstance()))
+                        ClusterStatusServiceGrpc::newBlockingStub,
+                        stub -> stub.describeNodes(DescribeNodesRequest.getDefaultInstance()))
                 .getNodesList();
     }
 
@@ -480,9 +470,7 @@ public final class Admin {
                         .setValidateOnly(validateOnly)
                         .build();
         return rpc.mutateIdempotently(
-                        channel ->
-                                rpc.withDeadline(AdminServiceGrpc.newBlockingStub(channel))
-                                        .finalizeUpgrade(request))
+                        AdminServiceGrpc::newBlockingStub, stub -> stub.finalizeUpgrade(request))
                 .getMetadataOffset();
     }
 
@@ -549,10 +537,8 @@ public final class Admin {
     public List<HistoryEntry> listChanges(String text, int maxResults) {
         var request = ListChangesRequest.newBuilder().setText(text).setMax(maxResults).build();
         return rpc.query(
-                        channel ->
-                                rpc.withAttemptDeadline(
-                                                ClusterStatusServiceGrpc.newBlockingStub(channel))
-                                        .listChanges(request))
+                        ClusterStatusServiceGrpc::newBlockingStub,
+                        stub -> stub.listChanges(request))
                 .getChangesList();
     }
 
@@ -737,41 +723,22 @@ public final class Admin {
     }
 
     private <T> T queryGroups(Function<GroupServiceBlockingStub, T> call) {
-        return rpc.query(
-                channel ->
-                        call.apply(
-                                rpc.withAttemptDeadline(
-                                        GroupServiceGrpc.newBlockingStub(channel))));
+        return rpc.query(GroupServiceGrpc::newBlockingStub, call);
     }
 
     private <T> void mutateGroups(Function<GroupServiceBlockingStub, T> change) {
-        var unused =
-                rpc.mutate(
-                        channel ->
-                                change.apply(
-                                        rpc.withDeadline(
-                                                GroupServiceGrpc.newBlockingStub(channel))));
+        var unused = rpc.mutate(GroupServiceGrpc::newBlockingStub, change);
     }
 
     private <T> T query(Function<MetadataServiceBlockingStub, T> call) {
-        return rpc.query(
-                channel ->
-                        call.apply(
-                                rpc.withAttemptDeadline(
-                                        MetadataServiceGrpc.newBlockingStub(channel))));
+        return rpc.query(MetadataServiceGrpc::newBlockingStub, call);
     }
 
     private <T> T explain(Function<ExplainServiceBlockingStub, T> call) {
-        return rpc.query(
-                channel ->
-                        call.apply(
-                                rpc.withAttemptDeadline(
-                                        ExplainServiceGrpc.newBlockingStub(channel))));
+        return rpc.query(ExplainServiceGrpc::newBlockingStub, call);
     }
 
     private <T> T mutate(Function<AdminServiceBlockingStub, T> change) {
-        return rpc.mutate(
-                channel ->
-                        change.apply(rpc.withDeadline(AdminServiceGrpc.newBlockingStub(channel))));
+        return rpc.mutate(AdminServiceGrpc::newBlockingStub, change);
     }
 }

@@ -87,9 +87,6 @@ final class OffsetResetPlanner {
                         .setPartition(partition.partition())
                         .setPosition(ProtoConverter.startPosition(position))
                         .build();
-        return rpc.query(
-                channel ->
-                        rpc.withAttemptDeadline(FetchServiceGrpc.newBlockingStub(channel))
-                                .listOffsets(request));
+        return rpc.query(FetchServiceGrpc::newBlockingStub, stub -> stub.listOffsets(request));
     }
 }

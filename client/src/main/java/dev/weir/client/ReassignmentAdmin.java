@@ -89,9 +89,7 @@ public final class ReassignmentAdmin {
     public ListReassignmentsResponse list(String topic) {
         var request = ListReassignmentsRequest.newBuilder().setTopic(topic).build();
         return rpc.query(
-                channel ->
-                        rpc.withAttemptDeadline(ReassignmentServiceGrpc.newBlockingStub(channel))
-                                .listReassignments(request));
+                ReassignmentServiceGrpc::newBlockingStub, stub -> stub.listReassignments(request));
     }
 
     /// Adds or removes replicas of all partitions of a topic.
@@ -149,19 +147,11 @@ public final class ReassignmentAdmin {
     /// Sends a change that leads to the same state if it is applied twice, so it is also retried
     /// when the response is lost.
     private <T> T repeatable(Function<ReassignmentServiceBlockingStub, T> change) {
-        return rpc.mutateIdempotently(
-                channel ->
-                        change.apply(
-                                rpc.withDeadline(
-                                        ReassignmentServiceGrpc.newBlockingStub(channel))));
+        return rpc.mutateIdempotently(ReassignmentServiceGrpc::newBlockingStub, change);
     }
 
     /// Sends a change whose repetition would report that there was nothing to do.
     private <T> T once(Function<ReassignmentServiceBlockingStub, T> change) {
-        return rpc.mutate(
-                channel ->
-                        change.apply(
-                                rpc.withDeadline(
-                                        ReassignmentServiceGrpc.newBlockingStub(channel))));
+        return rpc.mutate(ReassignmentServiceGrpc::newBlockingStub, change);
     }
 }

@@ -8,6 +8,7 @@ import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.TopicDescription;
 import dev.weir.client.core.RetryBackoff;
 
+import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.stub.AbstractStub;
@@ -51,12 +52,6 @@ final class RetryingRpcClient {
         return timeout;
     }
 
-    /// Sets the full timeout as the deadline. Used for mutations, which are not retried after a
-    /// timeout.
-    <S extends AbstractStub<S>> S withDeadline(S stub) {
-        return stub.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
-    }
-
     /// Sets the deadline for one attempt of a read-only call. If there are other nodes to try, it
     /// is at most 5 seconds, so that an unresponsive node cannot use up the whole timeout.
     <S extends AbstractStub<S>> S withAttemptDeadline(S stub) {
@@ -73,25 +68,41 @@ final class RetryingRpcClient {
         return callWithRetries(call, true);
     }
 
+    /// Like [#query(Function)], with a stub that has the deadline of one attempt.
+    <S extends AbstractStub<S>, T> T query(Function<Channel, S> newStub, Function<S, T> call) {
+        return query(channel -> call.apply(withAttemptDeadline(newStub.apply(channel))));
+    }
+
     /// Finds a responsive node and sends a mutation to it. Retries only after an error response
     /// that guarantees that nothing was changed.
-    <T> T mutate(Function<ManagedChannel, T> call) {
-        findResponsiveNode();
-        return callWithRetries(call, false);
+    <S extends AbstractStub<S>, T> T mutate(Function<Channel, S> newStub, Function<S, T> call) {
+        return mutate(newStub, call, false);
     }
 
     /// Like [#mutate], but also retries after a connection failure. The mutation must be harmless
     /// if it is applied twice.
-    <T> T mutateIdempotently(Function<ManagedChannel, T> call) {
+    <S extends AbstractStub<S>, T> T mutateIdempotently(
+            Function<Channel, S> newStub, Function<S, T> call) {
+        return mutate(newStub, call, true);
+    }
+
+    /// Gives each attempt the full timeout, because a mutation is not retried after a timeout.
+    private <S extends AbstractStub<S>, T> T mutate(
+            Function<Channel, S> newStub, Function<S, T> call, boolean retryIfNoResponse) {
         findResponsiveNode();
-        return callWithRetries(call, true);
+        return callWithRetries(
+                channel ->
+                        call.apply(
+                                newStub.apply(channel)
+                                        .withDeadlineAfter(
+                                                timeout.toNanos(), TimeUnit.NANOSECONDS)),
+                retryIfNoResponse);
     }
 
     private void findResponsiveNode() {
         query(
-                channel ->
-                        withAttemptDeadline(MetadataServiceGrpc.newBlockingStub(channel))
-                                .getServerInfo(GetServerInfoRequest.getDefaultInstance()));
+                MetadataServiceGrpc::newBlockingStub,
+                stub -> stub.getServerInfo(GetServerInfoRequest.getDefaultInstance()));
     }
 
     /// Fetches a topic's description in a single attempt.
