@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.core;
 
+import java.util.SplittableRandom;
+
 /// Exponential backoff with jitter. The delay doubles from an initial to a maximum value and is
 /// randomized by up to 20% in either direction, so that clients that were disconnected together do
 /// not retry together.
@@ -12,7 +14,7 @@ public final class RetryBackoff {
 
     private final long initialMs;
     private final long maxMs;
-    private long seed;
+    private final SplittableRandom random;
     private long nextMs;
 
     /// Creates a backoff.
@@ -29,7 +31,7 @@ public final class RetryBackoff {
         }
         this.initialMs = initialMs;
         this.maxMs = maxMs;
-        this.seed = seed;
+        this.random = new SplittableRandom(seed);
         this.nextMs = initialMs;
     }
 
@@ -57,20 +59,13 @@ public final class RetryBackoff {
         long delay = nextMs;
         nextMs = Math.min(maxMs, nextMs * 2);
         long jitter = delay * JITTER_PERCENT / 100;
-        return jitter == 0 ? delay : delay - jitter + Math.floorMod(nextRandom(), 2 * jitter + 1);
+        return jitter == 0
+                ? delay
+                : delay - jitter + Math.floorMod(random.nextLong(), 2 * jitter + 1);
     }
 
     /// Resets the delay to its initial value after a successful attempt.
     public void reset() {
         nextMs = initialMs;
-    }
-
-    // SplitMix64 (Steele, Lea, Flood, OOPSLA 2014).
-    private long nextRandom() {
-        seed += 0x9e3779b97f4a7c15L;
-        long z = seed;
-        z = (z ^ z >>> 30) * 0xbf58476d1ce4e5b9L;
-        z = (z ^ z >>> 27) * 0x94d049bb133111ebL;
-        return z ^ z >>> 31;
     }
 }

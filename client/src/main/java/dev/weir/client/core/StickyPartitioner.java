@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.core;
 
+import java.util.SplittableRandom;
+
 /// Chooses partitions for records without a key. It stays on one partition for about one batch of
 /// bytes and then switches to another at random, so that batches fill up (KIP-794).
 ///
@@ -8,7 +10,7 @@ package dev.weir.client.core;
 public final class StickyPartitioner {
 
     private final int stickyBatchBytes;
-    private long seed;
+    private final SplittableRandom random;
     private int current = -1;
     private int remainingBytes;
 
@@ -17,7 +19,7 @@ public final class StickyPartitioner {
     /// @param stickyBatchBytes the number of bytes after which it switches partitions
     public StickyPartitioner(int stickyBatchBytes, long seed) {
         this.stickyBatchBytes = stickyBatchBytes;
-        this.seed = seed;
+        this.random = new SplittableRandom(seed);
     }
 
     /// Returns the partition for the next record.
@@ -26,20 +28,11 @@ public final class StickyPartitioner {
     /// @param recordBytes the approximate size of the record
     public int choose(int partitionCount, int recordBytes) {
         if (current < 0 || remainingBytes <= 0 || current >= partitionCount) {
-            int next = Math.floorMod(nextRandom(), partitionCount);
+            int next = Math.floorMod(random.nextLong(), partitionCount);
             current = next == current ? (next + 1) % partitionCount : next;
             remainingBytes = stickyBatchBytes;
         }
         remainingBytes -= recordBytes;
         return current;
-    }
-
-    // SplitMix64 (Steele, Lea, Flood, OOPSLA 2014).
-    private long nextRandom() {
-        seed += 0x9e3779b97f4a7c15L;
-        long z = seed;
-        z = (z ^ z >>> 30) * 0xbf58476d1ce4e5b9L;
-        z = (z ^ z >>> 27) * 0x94d049bb133111ebL;
-        return z ^ z >>> 31;
     }
 }
