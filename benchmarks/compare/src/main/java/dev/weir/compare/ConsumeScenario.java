@@ -3,13 +3,12 @@ package dev.weir.compare;
 
 import dev.weir.compare.SystemUnderTest.ThroughputWorkload;
 import dev.weir.compare.metrics.BenchmarkMetric;
+import dev.weir.compare.metrics.ComparisonResult;
 
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 import java.util.Map;
-import java.util.concurrent.Callable;
 
 /// The `run consume` benchmark, which measures the maximum throughput of one consumer on a freshly
 /// produced topic.
@@ -21,13 +20,9 @@ import java.util.concurrent.Callable;
                     + " topic from the beginning and decodes every record. The data is in the page"
                     + " cache, and every run reads the same records. No group is used by default.",
         footer = {"", "Examples:", "  benchmarks/compare/run consume --runs 5"})
-final class ConsumeScenario implements Callable<Integer> {
+final class ConsumeScenario extends ClusterScenario {
 
     private static final String TOPIC = "consumed";
-
-    @Mixin private CommonBenchmarkOptions common = new CommonBenchmarkOptions();
-    @Mixin private BenchmarkClusterOptions cluster = new BenchmarkClusterOptions();
-    @Mixin private KafkaBenchmarkOptions kafka = new KafkaBenchmarkOptions();
 
     @Option(
             names = "--partitions",
@@ -61,42 +56,32 @@ final class ConsumeScenario implements Callable<Integer> {
 
     private int reads;
 
+    ConsumeScenario() {
+        super("consume");
+    }
+
     @Override
-    public Integer call() {
-        try (var session = new BenchmarkSession(common)) {
-            var runner =
-                    new AlternatingRunner(
-                            session,
-                            session.startWeir(BenchmarkClusterOptions.NODES, kafka),
-                            session.startReference(BenchmarkClusterOptions.NODES, kafka));
-            cluster.warmUp(session, runner);
-            var count = OptionDefaults.records(records, cluster.recordSize);
-            var load = new ThroughputWorkload(TOPIC, cluster.recordSize, count);
-            for (var system : runner.systems()) {
-                session.progress("producing %d records for %s", count, system.name());
-                cluster.produce(session, system, load, partitions, runner);
-            }
-            for (var i = 0; i < warmReads; i++) {
-                for (var system : runner.systems()) {
-                    session.progress("warm-up read of %s", system.name());
-                    consume(runner, system, load);
-                }
-            }
-            var result =
-                    runner.alternate(
-                            AlternatingRunner.THROUGHPUT_METRICS,
-                            (system, number) -> consume(runner, system, load));
-            session.print(result.table());
-            session.print(runner.idleLines());
-            session.print(runner.systems().stream().map(SystemUnderTest::describe).toList());
-            var parameters = cluster.toMap(common);
-            parameters.put("partitions", partitions);
-            parameters.put("records", count);
-            parameters.put("warmReads", warmReads);
-            parameters.put("group", useGroup);
-            session.printJson(runner.toMap("consume", parameters, result));
+    ComparisonResult compare(
+            BenchmarkSession session, AlternatingRunner runner, Map<String, Object> parameters) {
+        var count = OptionDefaults.records(records, cluster.recordSize);
+        var load = new ThroughputWorkload(TOPIC, cluster.recordSize, count);
+        for (var system : runner.systems()) {
+            session.progress("producing %d records for %s", count, system.name());
+            cluster.produce(session, system, load, partitions, runner);
         }
-        return 0;
+        for (var i = 0; i < warmReads; i++) {
+            for (var system : runner.systems()) {
+                session.progress("warm-up read of %s", system.name());
+                consume(runner, system, load);
+            }
+        }
+        parameters.put("partitions", partitions);
+        parameters.put("records", count);
+        parameters.put("warmReads", warmReads);
+        parameters.put("group", useGroup);
+        return runner.alternate(
+                AlternatingRunner.THROUGHPUT_METRICS,
+                (system, number) -> consume(runner, system, load));
     }
 
     /// Runs one consumer. With `--group`, each run uses a new group, because a group resumes from

@@ -3,15 +3,13 @@ package dev.weir.compare;
 
 import dev.weir.compare.load.KafkaFailoverLoadGenerator;
 import dev.weir.compare.metrics.BenchmarkMetric;
+import dev.weir.compare.metrics.ComparisonResult;
 
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 
 /// The `run failover` benchmark, which measures how long a producer receives no acknowledgements
 /// after its partition's leader is killed.
@@ -25,14 +23,10 @@ import java.util.concurrent.Callable;
                     + " back, and a missing, duplicated or reordered record fails the benchmark."
         },
         footer = {"", "Example:", "  benchmarks/compare/run failover --runs 10"})
-final class FailoverScenario implements Callable<Integer> {
+final class FailoverScenario extends ClusterScenario {
 
     private static final BenchmarkMetric FAILOVER_TIME =
             new BenchmarkMetric("failoverMs", "failover ms", 0);
-
-    @Mixin private CommonBenchmarkOptions common = new CommonBenchmarkOptions();
-    @Mixin private BenchmarkClusterOptions cluster = new BenchmarkClusterOptions();
-    @Mixin private KafkaBenchmarkOptions kafka = new KafkaBenchmarkOptions();
 
     @Option(
             names = "--rate",
@@ -41,25 +35,21 @@ final class FailoverScenario implements Callable<Integer> {
             description = "The number of records to send per second. Default: ${DEFAULT-VALUE}.")
     private int rate;
 
+    FailoverScenario() {
+        super("failover");
+    }
+
     @Override
-    public Integer call() {
-        try (var session = new BenchmarkSession(common)) {
-            var runner =
-                    new AlternatingRunner(
-                            session,
-                            session.startWeir(BenchmarkClusterOptions.NODES, kafka),
-                            session.startReference(BenchmarkClusterOptions.NODES, kafka));
-            cluster.warmUp(session, runner);
-            var result =
-                    runner.alternate(
-                            List.of(FAILOVER_TIME), (system, runNumber) -> run(system, runNumber));
-            session.print(result.table());
-            session.print(runner.systems().stream().map(SystemUnderTest::describe).toList());
-            var parameters = new LinkedHashMap<>(cluster.toMap(common));
-            parameters.put("rate", rate);
-            session.printJson(runner.toMap("failover", parameters, result));
-        }
-        return 0;
+    boolean printsIdleUsage() {
+        return false;
+    }
+
+    @Override
+    ComparisonResult compare(
+            BenchmarkSession session, AlternatingRunner runner, Map<String, Object> parameters) {
+        parameters.put("rate", rate);
+        return runner.alternate(
+                List.of(FAILOVER_TIME), (system, runNumber) -> run(system, runNumber));
     }
 
     private Map<BenchmarkMetric, Double> run(SystemUnderTest system, int runNumber) {

@@ -3,14 +3,13 @@ package dev.weir.compare;
 
 import dev.weir.compare.SystemUnderTest.LatencyWorkload;
 import dev.weir.compare.metrics.BenchmarkMetric;
+import dev.weir.compare.metrics.ComparisonResult;
 
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 
 /// The `run latency` benchmark, which measures end-to-end latency from a record's scheduled send
 /// time until it is consumed.
@@ -32,7 +31,7 @@ import java.util.concurrent.Callable;
             "  benchmarks/compare/run latency --mode one-in-flight --runs 5",
             "  benchmarks/compare/run latency --mode rate-1000 --runs 5 --durability fsync"
         })
-final class LatencyScenario implements Callable<Integer> {
+final class LatencyScenario extends ClusterScenario {
 
     private static final BenchmarkMetric P50 = new BenchmarkMetric("p50Ms", "p50 ms", 3);
     private static final BenchmarkMetric P99 = new BenchmarkMetric("p99Ms", "p99 ms", 3);
@@ -43,10 +42,6 @@ final class LatencyScenario implements Callable<Integer> {
 
     private static final String RATE_PREFIX = "rate-";
     private static final int RATE_PARTITIONS = 6;
-
-    @Mixin private CommonBenchmarkOptions common = new CommonBenchmarkOptions();
-    @Mixin private BenchmarkClusterOptions cluster = new BenchmarkClusterOptions();
-    @Mixin private KafkaBenchmarkOptions kafka = new KafkaBenchmarkOptions();
 
     @Option(
             names = "--mode",
@@ -74,61 +69,69 @@ final class LatencyScenario implements Callable<Integer> {
             description = "Consume as a member of a consumer group, with auto-commit.")
     private boolean useGroup;
 
+    LatencyScenario() {
+        super("latency");
+    }
+
     @Override
-    public Integer call() {
-        var isOneInFlight = mode.equals("one-in-flight");
-        var rate = isOneInFlight ? 0 : rate();
-        var partitions = isOneInFlight ? 1 : RATE_PARTITIONS;
+    void validate() {
+        if (!isOneInFlight()) {
+            rate();
+        }
         if (seconds < 1 || warmUpSeconds < 0 || cluster.recordSize < Long.BYTES) {
             throw new ComparisonException("use --seconds 1 or more, and --record-size 8 or more");
         }
-        try (var session = new BenchmarkSession(common)) {
-            var runner =
-                    new AlternatingRunner(
-                            session,
-                            session.startWeir(BenchmarkClusterOptions.NODES, kafka),
-                            session.startReference(BenchmarkClusterOptions.NODES, kafka));
-            cluster.warmUp(session, runner);
-            var result =
-                    runner.alternate(
-                            List.of(P50, P99, P999, MAX, RATE),
-                            (system, runNumber) -> {
-                                var load =
-                                        new LatencyWorkload(
-                                                "run-" + runNumber,
-                                                partitions,
-                                                cluster.recordSize,
-                                                isOneInFlight,
-                                                rate,
-                                                warmUpSeconds,
-                                                seconds,
-                                                useGroup ? "run-" + runNumber : "");
-                                system.createTopic(cluster.topic(system, load.topic(), partitions));
-                                var latencyResult = system.latency(load);
-                                check(system, latencyResult, rate * seconds);
-                                session.deleteTopic(system, load.topic());
-                                return Map.of(
-                                        P50,
-                                        latencyResult.p50Ms(),
-                                        P99,
-                                        latencyResult.p99Ms(),
-                                        P999,
-                                        latencyResult.p999Ms(),
-                                        MAX,
-                                        latencyResult.maxMs(),
-                                        RATE,
-                                        latencyResult.records() / (double) seconds);
-                            });
-            session.print(result.table());
-            session.print(runner.systems().stream().map(SystemUnderTest::describe).toList());
-            var parameters = cluster.toMap(common);
-            parameters.put("mode", mode);
-            parameters.put("warmUpSeconds", warmUpSeconds);
-            parameters.put("seconds", seconds);
-            parameters.put("group", useGroup);
-            session.printJson(runner.toMap("latency", parameters, result));
-        }
-        return 0;
+    }
+
+    private boolean isOneInFlight() {
+        return mode.equals("one-in-flight");
+    }
+
+    @Override
+    boolean printsIdleUsage() {
+        return false;
+    }
+
+    @Override
+    ComparisonResult compare(
+            BenchmarkSession session, AlternatingRunner runner, Map<String, Object> parameters) {
+        var isOneInFlight = isOneInFlight();
+        var rate = isOneInFlight ? 0 : rate();
+        var partitions = isOneInFlight ? 1 : RATE_PARTITIONS;
+
+        parameters.put("mode", mode);
+        parameters.put("warmUpSeconds", warmUpSeconds);
+        parameters.put("seconds", seconds);
+        parameters.put("group", useGroup);
+        return runner.alternate(
+                List.of(P50, P99, P999, MAX, RATE),
+                (system, runNumber) -> {
+                    var load =
+                            new LatencyWorkload(
+                                    "run-" + runNumber,
+                                    partitions,
+                                    cluster.recordSize,
+                                    isOneInFlight,
+                                    rate,
+                                    warmUpSeconds,
+                                    seconds,
+                                    useGroup ? "run-" + runNumber : "");
+                    system.createTopic(cluster.topic(system, load.topic(), partitions));
+                    var latencyResult = system.latency(load);
+                    check(system, latencyResult, rate * seconds);
+                    session.deleteTopic(system, load.topic());
+                    return Map.of(
+                            P50,
+                            latencyResult.p50Ms(),
+                            P99,
+                            latencyResult.p99Ms(),
+                            P999,
+                            latencyResult.p999Ms(),
+                            MAX,
+                            latencyResult.maxMs(),
+                            RATE,
+                            latencyResult.records() / (double) seconds);
+                });
     }
 
     private long rate() {

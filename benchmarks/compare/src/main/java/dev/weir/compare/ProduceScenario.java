@@ -2,12 +2,12 @@
 package dev.weir.compare;
 
 import dev.weir.compare.SystemUnderTest.ThroughputWorkload;
+import dev.weir.compare.metrics.ComparisonResult;
 
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-import java.util.concurrent.Callable;
+import java.util.Map;
 
 /// The `run produce` benchmark, which measures the maximum throughput of one producer.
 @Command(
@@ -26,11 +26,7 @@ import java.util.concurrent.Callable;
             "  benchmarks/compare/run produce --warm-gb 0.1 --runs 1 --records 50000      a quick"
                     + " test"
         })
-final class ProduceScenario implements Callable<Integer> {
-
-    @Mixin private CommonBenchmarkOptions common = new CommonBenchmarkOptions();
-    @Mixin private BenchmarkClusterOptions cluster = new BenchmarkClusterOptions();
-    @Mixin private KafkaBenchmarkOptions kafka = new KafkaBenchmarkOptions();
+final class ProduceScenario extends ClusterScenario {
 
     @Option(
             names = "--partitions",
@@ -46,36 +42,24 @@ final class ProduceScenario implements Callable<Integer> {
             description = "The number of records per run. Default: 1.5 GB of records.")
     private long records;
 
+    ProduceScenario() {
+        super("produce");
+    }
+
     @Override
-    public Integer call() {
-        try (var session = new BenchmarkSession(common)) {
-            var runner =
-                    new AlternatingRunner(
-                            session,
-                            session.startWeir(BenchmarkClusterOptions.NODES, kafka),
-                            session.startReference(BenchmarkClusterOptions.NODES, kafka));
-            cluster.warmUp(session, runner);
-            var count = OptionDefaults.records(records, cluster.recordSize);
-            var result =
-                    runner.alternate(
-                            AlternatingRunner.THROUGHPUT_METRICS,
-                            (system, runNumber) -> {
-                                var load =
-                                        new ThroughputWorkload(
-                                                "run-" + runNumber, cluster.recordSize, count);
-                                var measurements =
-                                        cluster.produce(session, system, load, partitions, runner);
-                                session.deleteTopic(system, load.topic());
-                                return measurements;
-                            });
-            session.print(result.table());
-            session.print(runner.idleLines());
-            session.print(runner.systems().stream().map(SystemUnderTest::describe).toList());
-            var parameters = cluster.toMap(common);
-            parameters.put("partitions", partitions);
-            parameters.put("records", count);
-            session.printJson(runner.toMap("produce", parameters, result));
-        }
-        return 0;
+    ComparisonResult compare(
+            BenchmarkSession session, AlternatingRunner runner, Map<String, Object> parameters) {
+        var count = OptionDefaults.records(records, cluster.recordSize);
+        parameters.put("partitions", partitions);
+        parameters.put("records", count);
+        return runner.alternate(
+                AlternatingRunner.THROUGHPUT_METRICS,
+                (system, runNumber) -> {
+                    var load =
+                            new ThroughputWorkload("run-" + runNumber, cluster.recordSize, count);
+                    var measurements = cluster.produce(session, system, load, partitions, runner);
+                    session.deleteTopic(system, load.topic());
+                    return measurements;
+                });
     }
 }
