@@ -4,7 +4,6 @@ package dev.weir.cli;
 import dev.weir.api.v1.AlterConfigsResponse;
 import dev.weir.client.ConfigResource;
 import dev.weir.client.WeirClient;
-import dev.weir.metadata.config.ConfigUnit;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -66,26 +65,9 @@ final class ClusterConfigCommand extends ClientCommand {
         }
         var values = client.admin().describeConfigs(scope);
         if (isJsonOutput()) {
-            out().println(
-                            json.put(
-                                    "configs",
-                                    values.stream()
-                                            .map(
-                                                    value ->
-                                                            JsonBuilder.object()
-                                                                    .put("name", value.name())
-                                                                    .put("value", value.value())
-                                                                    .put("source", value.source()))
-                                            .toList()));
+            out().println(json.put("configs", ConfigFormatter.json(values)));
             return;
         }
-        var table = new TextTable("KEY", "VALUE", "SOURCE");
-        values.forEach(
-                value ->
-                        table.add(
-                                value.name(),
-                                ConfigUnit.describe(value.name(), value.value()),
-                                value.source()));
-        table.print(out());
+        ConfigFormatter.table(values).print(out());
     }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import com.google.protobuf.Message;
+
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 
@@ -8,6 +10,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 import java.util.List;
+import java.util.function.Supplier;
 
 /// The `weir explain` command group, which diagnoses the cluster, a partition, a record or a
 /// consumer group and suggests remedies.
@@ -46,11 +49,7 @@ final class ExplainCommand extends Subcommand.Group {
         @Override
         void run(WeirClient client) {
             var response = client.admin().explainCluster();
-            if (isJsonOutput()) {
-                out().println(ProtoJsonConverter.of(response));
-            } else {
-                ExplainFormatter.cluster(response).forEach(out()::println);
-            }
+            print(this, response, () -> ExplainFormatter.cluster(response));
         }
     }
 
@@ -90,11 +89,7 @@ final class ExplainCommand extends Subcommand.Group {
         @Override
         void run(WeirClient client) {
             var response = client.admin().explainPartition(partition());
-            if (isJsonOutput()) {
-                out().println(ProtoJsonConverter.of(response));
-            } else {
-                ExplainFormatter.partition(partition(), response).forEach(out()::println);
-            }
+            print(this, response, () -> ExplainFormatter.partition(partition(), response));
         }
     }
 
@@ -121,11 +116,7 @@ final class ExplainCommand extends Subcommand.Group {
                 throw new CommandFailedException("offset " + offset + ": use 0 or more");
             }
             var response = client.admin().explainRecord(partition(), offset);
-            if (isJsonOutput()) {
-                out().println(ProtoJsonConverter.of(response));
-            } else {
-                ExplainFormatter.record(partition(), response).forEach(out()::println);
-            }
+            print(this, response, () -> ExplainFormatter.record(partition(), response));
         }
     }
 
@@ -149,11 +140,16 @@ final class ExplainCommand extends Subcommand.Group {
         @Override
         void run(WeirClient client) {
             var response = client.admin().explainGroup(group);
-            if (isJsonOutput()) {
-                out().println(ProtoJsonConverter.of(response));
-            } else {
-                ExplainFormatter.group(group, response).forEach(out()::println);
-            }
+            print(this, response, () -> ExplainFormatter.group(group, response));
+        }
+    }
+
+    private static void print(
+            ClientCommand command, Message response, Supplier<List<String>> text) {
+        if (command.isJsonOutput()) {
+            command.out().println(ProtoJsonConverter.of(response));
+        } else {
+            text.get().forEach(command.out()::println);
         }
     }
 }

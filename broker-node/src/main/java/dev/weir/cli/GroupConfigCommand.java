@@ -3,7 +3,6 @@ package dev.weir.cli;
 
 import dev.weir.client.ConfigResource;
 import dev.weir.client.WeirClient;
-import dev.weir.metadata.config.ConfigUnit;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -58,13 +57,6 @@ final class GroupConfigCommand extends ClientCommand {
             out().println(JsonBuilder.object().put("group", group).put("configs", json));
             return;
         }
-        var table = new TextTable("KEY", "VALUE", "SOURCE");
-        values.forEach(
-                value ->
-                        table.add(
-                                value.name(),
-                                ConfigUnit.describe(value.name(), value.value()),
-                                value.source()));
-        table.print(out());
+        ConfigFormatter.table(values).print(out());
     }
 }

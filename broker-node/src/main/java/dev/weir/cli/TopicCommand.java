@@ -416,16 +416,7 @@ final class TopicCommand extends Subcommand.Group {
                 .put("topic", topic.name())
                 .put("topicId", topic.id())
                 .put("partitions", topic.partitions().stream().map(TopicCommand::json).toList())
-                .put(
-                        "configs",
-                        topic.configs().stream()
-                                .map(
-                                        config ->
-                                                JsonBuilder.object()
-                                                        .put("name", config.name())
-                                                        .put("value", config.value())
-                                                        .put("source", config.source()))
-                                .toList())
+                .put("configs", ConfigFormatter.json(topic.configs()))
                 .put("metadataOffset", topic.metadataOffset());
     }
 
