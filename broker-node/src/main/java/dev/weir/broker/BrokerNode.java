@@ -116,14 +116,6 @@ public final class BrokerNode implements AutoCloseable {
         this.budgets = ServiceWiring.Budgets.of(MemoryLimits.of(config));
     }
 
-    /// Starts a node and waits until it is ready. A fatal error, such as a metadata failure, halts
-    /// the process.
-    ///
-    /// @throws BrokerStartException if the node cannot start
-    public static BrokerNode start(BrokerConfig config) {
-        return start(config, BrokerNode::haltProcess);
-    }
-
     /// Starts a node and waits until it is ready.
     ///
     /// @param halt called on a fatal error after which the node must not continue

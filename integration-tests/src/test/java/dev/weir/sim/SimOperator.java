@@ -155,7 +155,8 @@ final class SimOperator {
                         new ControllerCommand.TopicRef.ById(simulation.topicId()),
                         OptionalInt.empty(),
                         changes,
-                        false),
+                        false,
+                        List.of()),
                 caller);
     }
 

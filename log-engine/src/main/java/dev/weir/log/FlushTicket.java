@@ -12,9 +12,6 @@ public interface FlushTicket extends Runnable {
     /// Returns the exclusive end of the offsets that are durable if this flush succeeds.
     long endOffset();
 
-    /// Returns the size in bytes of the batches that were not durable when the flush began.
-    long unflushedBytes();
-
     /// Returns whether this is the first flush of a new log and can be batched with others by
     /// [LogDirectory#groupFlush], which is cheaper than running each one.
     boolean canGroupFlush();

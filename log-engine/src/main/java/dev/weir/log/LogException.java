@@ -94,19 +94,11 @@ public abstract sealed class LogException extends RuntimeException {
 
         private static final long serialVersionUID = 1L;
 
-        private final String operation;
-
         /// @param path the file or directory of the operation
         /// @param operation the name of the disk operation, for example `flush`
         /// @param cause the operating system's error or the directory's first failure, if any
         public DiskFailedException(Path path, String operation, @Nullable Throwable cause) {
             super(path, operation + " failed: " + path + reason(cause), cause);
-            this.operation = operation;
-        }
-
-        /// Returns the name of the disk operation that failed.
-        public String operation() {
-            return operation;
         }
 
         private static String reason(@Nullable Throwable cause) {
@@ -210,11 +202,6 @@ public abstract sealed class LogException extends RuntimeException {
         /// Returns the byte position of the corruption in the file.
         public long position() {
             return position;
-        }
-
-        /// Returns a description of the expected content.
-        public String expected() {
-            return expected;
         }
 
         /// Returns a description of what was found.

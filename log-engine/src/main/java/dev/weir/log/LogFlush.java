@@ -61,11 +61,6 @@ final class LogFlush implements FlushTicket {
         return scope.endOffset();
     }
 
-    @Override
-    public long unflushedBytes() {
-        return scope.parts().stream().mapToLong(SegmentFlush::unflushedBytes).sum();
-    }
-
     /// On its own, a first flush syncs several files and two directories for only a few bytes.
     @Override
     public boolean canGroupFlush() {

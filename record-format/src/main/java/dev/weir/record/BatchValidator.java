@@ -90,13 +90,7 @@ public final class BatchValidator {
         }
         var batch = RecordBatch.peek(buffer, position);
         if (batch.magic() != MAGIC) {
-            return new Malformed(
-                    "magic",
-                    "unsupported magic "
-                            + batch.magic()
-                            + "; only magic "
-                            + MAGIC
-                            + " is supported");
+            return wrongMagic(batch);
         }
         if (batch.batchLength() != lengthBytes - LENGTH_PREFIX_BYTES) {
             return new Malformed(
@@ -182,13 +176,7 @@ public final class BatchValidator {
         }
         var batch = RecordBatch.peek(buffer, position);
         if (batch.magic() != MAGIC) {
-            return new Malformed(
-                    "magic",
-                    "unsupported magic "
-                            + batch.magic()
-                            + "; only magic "
-                            + MAGIC
-                            + " is supported");
+            return wrongMagic(batch);
         }
         if (batch.batchLength() < HEADER_BYTES - LENGTH_PREFIX_BYTES) {
             return new Malformed(
@@ -226,6 +214,12 @@ public final class BatchValidator {
                             + batch.lastOffsetDelta());
         }
         return new Valid(batch);
+    }
+
+    private static Malformed wrongMagic(RecordBatch batch) {
+        return new Malformed(
+                "magic",
+                "unsupported magic " + batch.magic() + "; only magic " + MAGIC + " is supported");
     }
 
     private static Malformed wrongCrc(RecordBatch batch, int computed) {

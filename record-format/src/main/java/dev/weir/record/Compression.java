@@ -40,16 +40,6 @@ public enum Compression {
         return id >= 0 && id < BY_ID.length ? Optional.of(BY_ID[id]) : Optional.empty();
     }
 
-    /// Returns the codec with the given name, ignoring case, or empty if the name is unknown.
-    public static Optional<Compression> forName(String name) {
-        for (var compression : BY_ID) {
-            if (compression.name().equalsIgnoreCase(name)) {
-                return Optional.of(compression);
-            }
-        }
-        return Optional.empty();
-    }
-
     /// Loads this codec's native library now, instead of with the first batch that needs it.
     ///
     /// @throws LinkageError if the library cannot be loaded

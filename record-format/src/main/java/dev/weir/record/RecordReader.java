@@ -57,11 +57,6 @@ public final class RecordReader implements Iterator<Record>, AutoCloseable {
         return reader;
     }
 
-    /// Returns the batch that is being read.
-    public RecordBatch batch() {
-        return batch;
-    }
-
     @Override
     public boolean hasNext() {
         return recordsRead < recordCount;

@@ -97,11 +97,6 @@ class FlushSchedulerTest {
         }
 
         @Override
-        public long unflushedBytes() {
-            return 1;
-        }
-
-        @Override
         public boolean canGroupFlush() {
             return true;
         }

@@ -29,8 +29,6 @@ final class LinuxSystemCalls {
                     FunctionDescriptor.of(
                             ValueLayout.JAVA_INT, ValueLayout.ADDRESS, ValueLayout.JAVA_INT),
                     Linker.Option.firstVariadicArg(2));
-    private static final MethodHandle CLOSE =
-            handle("close", FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT));
     private static final MethodHandle FALLOCATE =
             handle(
                     "fallocate",
@@ -110,10 +108,6 @@ final class LinuxSystemCalls {
             var name = arena.allocateFrom(file.toString());
             return (int) checked("open", () -> (int) OPEN.invokeExact(name, OPEN_READ_WRITE));
         }
-    }
-
-    static void close(int descriptor) throws IOException {
-        checked("close", () -> (int) CLOSE.invokeExact(descriptor));
     }
 
     /// Allocates blocks for a range, extending the file if necessary. The file system marks them as

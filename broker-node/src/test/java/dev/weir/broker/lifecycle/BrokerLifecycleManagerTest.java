@@ -66,6 +66,9 @@ class BrokerLifecycleManagerTest {
                 1,
                 FeatureLevelSet.MAX_WEIR_VERSION_LEVEL,
                 true,
+                List.of(),
+                List.of(),
+                List.of(),
                 List.of());
     }
 

@@ -54,11 +54,6 @@ public final class MetricsEndpoint implements AutoCloseable {
         server.start();
     }
 
-    /// Returns the bound port, which is useful if port 0 was requested.
-    public int port() {
-        return server.getAddress().getPort();
-    }
-
     @Override
     public void close() {
         server.stop(0);

@@ -7,6 +7,7 @@ import dev.weir.broker.admin.VoterChangeService;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.error.Failures;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.reassignment.core.ClusterUsage;
 import dev.weir.broker.reassignment.core.DecommissionStatus;
@@ -256,7 +257,7 @@ final class DecommissionOperation {
 
     /// Returns the error of a failed stage, or throws the failure if it is not a rejection.
     private static ApiError rejectionOf(Throwable failure) {
-        var cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        var cause = Failures.unwrap(failure);
         if (cause instanceof ApiException rejection) {
             return rejection.error();
         }

@@ -153,13 +153,6 @@ final class FrameOutbox {
         }
     }
 
-    /// Returns the number of queued messages.
-    int size() {
-        synchronized (queue) {
-            return queue.size();
-        }
-    }
-
     /// Sends frames while the transport is ready.
     void drain() {
         synchronized (queue) {

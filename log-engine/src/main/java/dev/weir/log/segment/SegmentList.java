@@ -17,10 +17,6 @@ public record SegmentList(List<LogSegment> all) {
         all = List.copyOf(all);
     }
 
-    static SegmentList empty() {
-        return new SegmentList(List.of());
-    }
-
     public Optional<LogSegment> last() {
         return all.isEmpty() ? Optional.empty() : Optional.of(all.getLast());
     }

@@ -136,10 +136,6 @@ final class HistoryDeltaFile implements AutoCloseable {
         return endBytes;
     }
 
-    Path file() {
-        return file;
-    }
-
     @Override
     public void close() {
         closeQuietly(channel);

@@ -31,10 +31,6 @@ record HistorySegment(Path directory, long baseOffset, long createdMs) {
         return directory.resolve(name(baseOffset) + DELTAS_SUFFIX);
     }
 
-    static Path imageFile(Path directory, long baseOffset) {
-        return directory.resolve(name(baseOffset) + IMAGE_SUFFIX);
-    }
-
     /// Returns the segment whose image file is `file`, or null if it is not an image file.
     static @Nullable HistorySegment ofImageFile(Path file) {
         var name = String.valueOf(file.getFileName());

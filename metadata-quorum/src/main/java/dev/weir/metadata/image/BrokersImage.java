@@ -50,15 +50,6 @@ public record BrokersImage(
         return latest == null ? BrokerMembership.ACTIVE : latest.membership();
     }
 
-    /// Returns the brokers to which clients should connect, sorted by node id: those that are
-    /// neither fenced nor decommissioned.
-    public List<BrokerState> serving() {
-        return all().stream()
-                .filter(broker -> !broker.isFenced())
-                .filter(broker -> membership(broker.nodeId()) != BrokerMembership.DECOMMISSIONED)
-                .toList();
-    }
-
     /// Returns the brokers that can receive new replicas, sorted by node id: those that have a
     /// working log directory and are not leaving the cluster. Fenced brokers are included.
     public List<BrokerState> assignable() {

@@ -25,25 +25,10 @@ public record ConfigsImage(PSortedMap<ConfigScope, PSortedMap<String, String>> b
         return values == null ? TreePMap.empty() : values;
     }
 
-    /// Returns the value for a topic on a broker, searching the topic, broker and cluster scopes in
-    /// that order, or empty if none sets `key`.
-    public Optional<String> resolve(UUID topicId, int nodeId, String key) {
-        return explicitValue(new ConfigScope.Topic(topicId), key)
-                .or(() -> explicitValue(new ConfigScope.Broker(nodeId), key))
-                .or(() -> explicitValue(new ConfigScope.Cluster(), key));
-    }
-
     /// Returns the value for a topic, searching the topic and then the cluster scope, or empty if
     /// neither sets `key`. For keys that must not differ between brokers.
     public Optional<String> resolve(UUID topicId, String key) {
         return explicitValue(new ConfigScope.Topic(topicId), key)
-                .or(() -> explicitValue(new ConfigScope.Cluster(), key));
-    }
-
-    /// Returns the value for a broker, searching the broker and then the cluster scope, or empty if
-    /// neither sets `key`.
-    public Optional<String> resolve(int nodeId, String key) {
-        return explicitValue(new ConfigScope.Broker(nodeId), key)
                 .or(() -> explicitValue(new ConfigScope.Cluster(), key));
     }
 

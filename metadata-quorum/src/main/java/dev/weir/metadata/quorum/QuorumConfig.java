@@ -37,18 +37,6 @@ public record QuorumConfig(
         voters = List.copyOf(voters);
     }
 
-    /// Creates the configuration of a member that takes its initial role from `voters`.
-    public QuorumConfig(
-            Path directory,
-            int nodeId,
-            @Nullable UUID clusterId,
-            Listener listener,
-            List<Voter> voters,
-            Tuning tuning,
-            MeterRegistry meters) {
-        this(directory, nodeId, clusterId, listener, voters, tuning, meters, false);
-    }
-
     /// The quorum's listen address. Ratis cannot share a port with the broker's services.
     ///
     /// @param host the bind address

@@ -50,7 +50,8 @@ final class QuorumConfigFixtures {
                 new QuorumConfig.Listener("127.0.0.1", port),
                 List.of(),
                 tuning(QuorumConfig.SnapshotConfig.DEFAULT),
-                meters);
+                meters,
+                false);
     }
 
     static QuorumConfig.Tuning tuning(QuorumConfig.SnapshotConfig snapshots) {
@@ -77,7 +78,8 @@ final class QuorumConfigFixtures {
                 config.listener(),
                 config.voters(),
                 tuning,
-                config.meters());
+                config.meters(),
+                false);
     }
 
     /// Returns a copy of `config` with the given voters.
@@ -89,7 +91,8 @@ final class QuorumConfigFixtures {
                 config.listener(),
                 voters,
                 config.tuning(),
-                config.meters());
+                config.meters(),
+                false);
     }
 
     /// Returns a copy of `config` with the given expected cluster ID.
@@ -101,6 +104,7 @@ final class QuorumConfigFixtures {
                 config.listener(),
                 config.voters(),
                 config.tuning(),
-                config.meters());
+                config.meters(),
+                false);
     }
 }

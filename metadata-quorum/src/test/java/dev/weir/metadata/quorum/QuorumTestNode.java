@@ -85,6 +85,9 @@ final class QuorumTestNode implements AutoCloseable {
                                 1,
                                 FeatureLevelSet.MAX_WEIR_VERSION_LEVEL,
                                 true,
+                                List.of(),
+                                List.of(),
+                                List.of(),
                                 List.of()));
         session = quorum.gateway().openSession(nodeId, incarnation);
         heartbeats.scheduleWithFixedDelay(

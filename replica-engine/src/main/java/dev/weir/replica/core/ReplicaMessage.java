@@ -44,28 +44,7 @@ public sealed interface ReplicaMessage {
             int lastEpoch,
             long highWatermark,
             boolean isDiskFull)
-            implements ToLeader {
-
-        /// Creates the request of a follower whose disk is not full.
-        public OpenSession(
-                ReplicationSessionId session,
-                int leaderEpoch,
-                UUID directoryId,
-                ReplicationLane lane,
-                long fetchOffset,
-                int lastEpoch,
-                long highWatermark) {
-            this(
-                    session,
-                    leaderEpoch,
-                    directoryId,
-                    lane,
-                    fetchOffset,
-                    lastEpoch,
-                    highWatermark,
-                    false);
-        }
-    }
+            implements ToLeader {}
 
     /// Acknowledges the follower's end offsets. Never sent before the follower has accepted the
     /// session's first push.

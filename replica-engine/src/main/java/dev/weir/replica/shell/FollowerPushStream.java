@@ -119,10 +119,6 @@ final class FollowerPushStream {
         return target;
     }
 
-    boolean isStopped() {
-        return stopped;
-    }
-
     /// Returns whether the stream is waiting for a tick to retry a read that the reader pool
     /// rejected.
     boolean isAwaitingRetry() {

@@ -108,7 +108,8 @@ class FollowerSessionManagerTest {
                         ReplicationLane.IN_SYNC,
                         0,
                         -1,
-                        0));
+                        0,
+                        false));
 
         assertThat(startedPushes()).isEmpty();
         assertThat(rejections())
@@ -122,7 +123,14 @@ class FollowerSessionManagerTest {
         leader.receive(
                 OTHER,
                 new ReplicaMessage.OpenSession(
-                        session(OTHER, 7), 1, new UUID(9, 9), ReplicationLane.IN_SYNC, 0, -1, 0));
+                        session(OTHER, 7),
+                        1,
+                        new UUID(9, 9),
+                        ReplicationLane.IN_SYNC,
+                        0,
+                        -1,
+                        0,
+                        false));
 
         assertThat(startedPushes()).isEmpty();
         assertThat(rejections()).hasSize(1);

@@ -101,7 +101,8 @@ class FollowerStateTest {
                                 ReplicationLane.IN_SYNC,
                                 9,
                                 3,
-                                2));
+                                2,
+                                false));
         var outside = new ReplicaHarness();
         outside.image(ledBy(OTHER, 5, 5, false), config(Durability.FSYNC, 1));
         assertThat(outside.sent(ReplicaMessage.OpenSession.class))

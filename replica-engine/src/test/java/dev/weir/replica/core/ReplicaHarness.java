@@ -167,7 +167,8 @@ final class ReplicaHarness {
                         lane,
                         fetchOffset,
                         lastEpoch,
-                        0));
+                        0,
+                        false));
     }
 
     void ack(int node, long number, int leaderEpoch, long appendedEnd, long durableEnd) {

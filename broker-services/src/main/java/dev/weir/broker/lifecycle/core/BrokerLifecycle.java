@@ -132,11 +132,6 @@ public final class BrokerLifecycle {
         return effects;
     }
 
-    /// Returns whether this broker is unfenced according to its own metadata image.
-    public boolean isLive() {
-        return isLive;
-    }
-
     /// Returns the time of the next heartbeat if no [LifecycleEvent.Tick] is needed before it,
     /// unless another event arrives. Returns empty while anything else is pending.
     ///

@@ -73,11 +73,6 @@ final class DiskProjection {
         }
     }
 
-    /// Returns whether the node has reported a working disk.
-    boolean isKnown(int nodeId) {
-        return disks.containsKey(nodeId);
-    }
-
     /// Returns about how many more bytes the node can receive, or `Long.MAX_VALUE` if that is
     /// unknown. The fullest disk is the limit, because new replicas are spread over all disks.
     long availableBytes(int nodeId) {

@@ -44,7 +44,10 @@ class BrokerLifecycleTest {
         assertThat(query.command()).isEqualTo(new ControllerCommand.GetRegistration(NODE));
 
         var next =
-                call(script.committed(query.callId(), new CommandResult.CurrentRegistration(41)));
+                call(
+                        script.committed(
+                                query.callId(),
+                                new CommandResult.CurrentRegistration(41, List.of())));
 
         assertThat(next.command())
                 .isInstanceOfSatisfying(
@@ -59,7 +62,10 @@ class BrokerLifecycleTest {
     void queriesAgainAfterStaleRegistration() {
         var query = call(script.start());
         var registering =
-                call(script.committed(query.callId(), new CommandResult.CurrentRegistration(1)));
+                call(
+                        script.committed(
+                                query.callId(),
+                                new CommandResult.CurrentRegistration(1, List.of())));
 
         assertThat(script.rejected(registering.callId(), CommandRejection.Code.STALE_REGISTRATION))
                 .isEmpty();
@@ -72,7 +78,10 @@ class BrokerLifecycleTest {
     void queriesAgainAfterUnknownRegistrationOutcome() {
         var query = call(script.start());
         var registering =
-                call(script.committed(query.callId(), new CommandResult.CurrentRegistration(1)));
+                call(
+                        script.committed(
+                                query.callId(),
+                                new CommandResult.CurrentRegistration(1, List.of())));
 
         script.unknown(registering.callId());
 
@@ -87,7 +96,10 @@ class BrokerLifecycleTest {
         var again = of(LifecycleEffect.CallController.class, script.advanceTime(7_000));
 
         assertThat(again).hasSize(1);
-        assertThat(script.committed(query.callId(), new CommandResult.CurrentRegistration(1)))
+        assertThat(
+                        script.committed(
+                                query.callId(),
+                                new CommandResult.CurrentRegistration(1, List.of())))
                 .isEmpty();
     }
 
@@ -204,7 +216,10 @@ class BrokerLifecycleTest {
     void terminatesOnPermanentRegistrationRejection() {
         var query = call(script.start());
         var registering =
-                call(script.committed(query.callId(), new CommandResult.CurrentRegistration(0)));
+                call(
+                        script.committed(
+                                query.callId(),
+                                new CommandResult.CurrentRegistration(0, List.of())));
 
         var effects = script.rejected(registering.callId(), CommandRejection.Code.WRONG_DIRECTORY);
 

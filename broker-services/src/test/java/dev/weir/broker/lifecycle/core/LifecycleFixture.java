@@ -58,6 +58,9 @@ final class LifecycleFixture {
                 1,
                 FeatureLevelSet.MAX_WEIR_VERSION_LEVEL,
                 true,
+                List.of(),
+                List.of(),
+                List.of(),
                 List.of());
     }
 
@@ -123,7 +126,11 @@ final class LifecycleFixture {
     /// image, but the broker has not applied that image yet.
     List<LifecycleEffect> register() {
         var query = call(start());
-        var registering = call(committed(query.callId(), new CommandResult.CurrentRegistration(0)));
+        var registering =
+                call(
+                        committed(
+                                query.callId(),
+                                new CommandResult.CurrentRegistration(0, List.of())));
         apply(registered(NODE, INCARNATION));
         return committed(registering.callId(), new CommandResult.Registered(1));
     }

@@ -37,11 +37,6 @@ public sealed interface CommandResult {
         public CurrentRegistration {
             failedDirectories = List.copyOf(failedDirectories);
         }
-
-        /// Creates the result for a node without failed directories.
-        public CurrentRegistration(long registrationNumber) {
-            this(registrationNumber, List.of());
-        }
     }
 
     /// A broker was registered.

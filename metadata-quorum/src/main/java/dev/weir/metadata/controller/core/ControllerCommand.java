@@ -145,17 +145,7 @@ public sealed interface ControllerCommand {
             SortedMap<String, Optional<String>> changes,
             boolean validateOnly,
             List<List<Integer>> replicaAssignment)
-            implements ControllerCommand {
-
-        /// Creates a command that lets the controller place any new replicas.
-        public AlterTopic(
-                TopicRef topic,
-                OptionalInt totalPartitions,
-                SortedMap<String, Optional<String>> changes,
-                boolean validateOnly) {
-            this(topic, totalPartitions, changes, validateOnly, List.of());
-        }
-    }
+            implements ControllerCommand {}
 
     /// Atomically changes dynamic configuration. The result is [CommandResult.Done].
     ///
@@ -227,42 +217,6 @@ public sealed interface ControllerCommand {
             if (directories.stream().distinct().count() != directories.size()) {
                 throw new IllegalArgumentException("duplicate log directory id in " + directories);
             }
-        }
-
-        /// Creates the command for a process without stale or offline directories, whose last
-        /// incarnations are unknown.
-        public RegisterBroker(
-                int nodeId,
-                UUID incarnation,
-                long replacesRegistration,
-                Endpoint clientEndpoint,
-                Endpoint internalEndpoint,
-                Optional<String> rack,
-                List<UUID> directories,
-                int weirVersionMin,
-                int weirVersionMax,
-                boolean isSameBoot,
-                List<UUID> unprovenDirectories) {
-            this(
-                    nodeId,
-                    incarnation,
-                    replacesRegistration,
-                    clientEndpoint,
-                    internalEndpoint,
-                    rack,
-                    directories,
-                    weirVersionMin,
-                    weirVersionMax,
-                    isSameBoot,
-                    unprovenDirectories,
-                    List.of(),
-                    List.of(),
-                    List.of());
-        }
-
-        /// Returns a copy that replaces the given registration.
-        public RegisterBroker replacing(long registrationNumber) {
-            return replacing(registrationNumber, unprovenDirectories);
         }
 
         /// Returns a copy that replaces the given registration and has the given unproven

@@ -332,7 +332,8 @@ class CommandDispatcherTest {
     }
 
     private static AlterTopic alterTopic(int total, Map<String, Optional<String>> changes) {
-        return new AlterTopic(ORDERS, OptionalInt.of(total), new TreeMap<>(changes), false);
+        return new AlterTopic(
+                ORDERS, OptionalInt.of(total), new TreeMap<>(changes), false, List.of());
     }
 
     private static ControllerDecision decide(ControllerCommand command, ClusterImage image) {

@@ -153,6 +153,9 @@ final class ControllerFixtures {
                 1,
                 FeatureLevelSet.MAX_WEIR_VERSION_LEVEL,
                 isSameBoot,
+                List.of(),
+                List.of(),
+                List.of(),
                 List.of());
     }
 

@@ -224,6 +224,9 @@ class DuplicateRegistrationGuardTest {
                 1,
                 FeatureLevelSet.MAX_WEIR_VERSION_LEVEL,
                 true,
+                List.of(),
+                List.of(),
+                List.of(),
                 List.of());
     }
 

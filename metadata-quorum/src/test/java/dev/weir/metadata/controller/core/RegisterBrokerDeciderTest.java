@@ -65,9 +65,9 @@ class RegisterBrokerDeciderTest {
 
         // When, Then
         assertThat(accepted(RegisterBrokerDecider.currentRegistration(2, context)).result())
-                .isEqualTo(new CurrentRegistration(2));
+                .isEqualTo(new CurrentRegistration(2, List.of()));
         assertThat(accepted(RegisterBrokerDecider.currentRegistration(9, context)).result())
-                .isEqualTo(new CurrentRegistration(0));
+                .isEqualTo(new CurrentRegistration(0, List.of()));
         assertThat(decide(register(2, NEXT, 2, true, directory(2)), context).result())
                 .isEqualTo(new Registered(4));
         assertThat(
@@ -109,6 +109,9 @@ class RegisterBrokerDeciderTest {
                         FeatureLevelSet.MAX_WEIR_VERSION_LEVEL + 1,
                         FeatureLevelSet.MAX_WEIR_VERSION_LEVEL + 2,
                         true,
+                        List.of(),
+                        List.of(),
+                        List.of(),
                         List.of());
 
         // When, Then

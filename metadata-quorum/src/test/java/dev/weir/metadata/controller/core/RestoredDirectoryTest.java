@@ -45,7 +45,10 @@ class RestoredDirectoryTest {
                 plain.weirVersionMin(),
                 plain.weirVersionMax(),
                 plain.isSameBoot(),
-                plain.directories());
+                plain.directories(),
+                List.of(),
+                List.of(),
+                List.of());
     }
 
     /// Returns node 1's registration after a failure that left no marker on the disk.
