@@ -102,12 +102,7 @@ final class KafkaAdapterFactory {
 
     private KafkaClusterView view(@Nullable Endpoint gateway) {
         var identity = dependencies.identity();
-        return new KafkaClusterView(
-                identity.nodeId(),
-                identity.clusterId(),
-                dependencies.metadata()::image,
-                metadata,
-                gateway);
+        return new KafkaClusterView(identity.nodeId(), identity.clusterId(), metadata, gateway);
     }
 
     /// Creates the handlers for all APIs.

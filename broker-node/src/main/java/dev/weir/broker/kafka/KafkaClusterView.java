@@ -5,7 +5,6 @@ import dev.weir.broker.catalog.BrokerMetadata;
 import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.catalog.MetadataView;
 import dev.weir.metadata.common.Endpoint;
-import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.PartitionState;
 
@@ -16,7 +15,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /// Presents the cluster's brokers and partitions as they are advertised to Kafka clients. Normally
@@ -31,7 +29,7 @@ public final class KafkaClusterView {
 
     private final int nodeId;
     private final String clusterId;
-    private final Supplier<ClusterImage> image;
+
     private final MetadataReadService metadata;
     private final @Nullable Endpoint gateway;
 
@@ -58,20 +56,15 @@ public final class KafkaClusterView {
 
     /// Creates a view.
     ///
-    /// @param image supplies the latest metadata image
     /// @param gateway the single address through which clients reach all nodes; null if they
     ///   connect to each node directly
     public KafkaClusterView(
-            int nodeId,
-            UUID clusterId,
-            Supplier<ClusterImage> image,
-            MetadataReadService metadata,
-            @Nullable Endpoint gateway) {
+            int nodeId, UUID clusterId, MetadataReadService metadata, @Nullable Endpoint gateway) {
+
         this.nodeId = nodeId;
         this.gateway = gateway;
         // Kafka's text form of an id: 22 Base64 characters.
         this.clusterId = KafkaUuids.toKafka(clusterId).toString();
-        this.image = image;
         this.metadata = metadata;
     }
 
@@ -126,10 +119,6 @@ public final class KafkaClusterView {
         return liveBrokers().stream().map(Broker::of).toList();
     }
 
-    public ClusterImage image() {
-        return image.get();
-    }
-
     /// Returns the broker id that is advertised as the controller. Any node accepts controller
     /// requests, so it is this node, unless it is decommissioned and hence missing from [#brokers].
     public int controllerId() {
@@ -145,7 +134,7 @@ public final class KafkaClusterView {
     }
 
     /// Returns the brokers that are neither fenced nor decommissioned, ordered by id.
-    public List<BrokerMetadata> liveBrokers() {
+    private List<BrokerMetadata> liveBrokers() {
         return metadata.brokers().values().stream().filter(BrokerMetadata::isServing).toList();
     }
 
@@ -156,6 +145,8 @@ public final class KafkaClusterView {
         return brokers.keySet();
     }
 
+    /// Returns the advertised state of a partition.
+    ///
     /// @param unfenced see [#unfenced]
     public Partition partition(PartitionState state, Set<Integer> unfenced) {
         // A leader that is missing from the broker list would make clients refresh their metadata

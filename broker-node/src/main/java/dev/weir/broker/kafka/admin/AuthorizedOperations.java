@@ -38,15 +38,15 @@ public final class AuthorizedOperations {
         return bits(view.authorizedOperations(new Resource.Topic(topic)), false);
     }
 
+    /// Returns the operations that the caller may perform on a group (KIP-430).
+    public static int ofGroup(Set<Operation> allowed) {
+        return bits(allowed, false) & ~(1 << WRITE | 1 << CREATE | 1 << ALTER);
+    }
+
     private static int bits(Set<Operation> operations, boolean isCluster) {
         return operations.stream()
                 .mapToInt(operation -> bits(operation, isCluster))
                 .reduce(0, (a, b) -> a | b);
-    }
-
-    /// Returns the operations that the caller may perform on a group (KIP-430).
-    public static int ofGroup(Set<Operation> allowed) {
-        return bits(allowed, false) & ~(1 << WRITE | 1 << CREATE | 1 << ALTER);
     }
 
     private static int bits(Operation operation, boolean isCluster) {
