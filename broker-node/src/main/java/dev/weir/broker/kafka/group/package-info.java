@@ -3,9 +3,8 @@
 /// Handlers for Kafka's consumer group APIs: membership (the classic protocol and KIP-848),
 /// committed offsets, and group administration.
 ///
-/// There is one handler per API, registered by [GroupHandlerRegistrar]. Each translates its request
-/// into calls to `GroupMembershipService` or `LocalGroupService`, and [GroupErrorMapper] translates
-/// the errors.
+/// [GroupHandlerRegistrar] registers the handlers. Each translates its request into calls to
+/// `GroupService` or `GroupOffsetService`, and [GroupErrorMapper] translates the errors.
 @NullMarked
 package dev.weir.broker.kafka.group;
 
