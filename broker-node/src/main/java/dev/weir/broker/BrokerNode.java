@@ -38,6 +38,7 @@ import dev.weir.broker.problem.NodeProblemRegistry;
 import dev.weir.broker.problem.RejectedRegistrationReporter;
 import dev.weir.broker.replication.DeferredReplicaLinks;
 import dev.weir.broker.replication.ReplicationTransport;
+import dev.weir.broker.security.Authenticator;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.image.ClusterImage;
@@ -93,6 +94,7 @@ public final class BrokerNode implements AutoCloseable {
 
     private final BrokerConfig config;
     private final HaltCallback halt;
+    private final Authenticator authenticator;
     private final Authorizer authorizer;
     private final NodeReadiness state = new NodeReadiness();
     private final NodeMetrics metrics = new NodeMetrics();
@@ -109,7 +111,12 @@ public final class BrokerNode implements AutoCloseable {
     private @Nullable PartitionRegistry partitions;
     private volatile boolean hasStartFailed;
 
-    private BrokerNode(BrokerConfig config, HaltCallback halt, Authorizer authorizer) {
+    private BrokerNode(
+            BrokerConfig config,
+            HaltCallback halt,
+            Authenticator authenticator,
+            Authorizer authorizer) {
+        this.authenticator = authenticator;
         this.authorizer = authorizer;
         this.config = config;
         this.halt = halt;
@@ -121,7 +128,7 @@ public final class BrokerNode implements AutoCloseable {
     /// @param halt called on a fatal error after which the node must not continue
     /// @throws BrokerStartException if the node cannot start
     public static BrokerNode start(BrokerConfig config, HaltCallback halt) {
-        var node = launch(config, halt, Authorizer.ALLOW_ALL);
+        var node = launch(config, halt, Authenticator.NONE, Authorizer.ALLOW_ALL);
         node.awaitReady();
         return node;
     }
@@ -131,23 +138,36 @@ public final class BrokerNode implements AutoCloseable {
     ///
     /// @throws BrokerStartException if the node cannot start
     public static BrokerNode launch(BrokerConfig config) {
-        return launch(config, BrokerNode::haltProcess, Authorizer.ALLOW_ALL);
+        return launch(config, BrokerNode::haltProcess, Authenticator.NONE, Authorizer.ALLOW_ALL);
     }
 
-    /// Like [#launch(BrokerConfig)], for a node whose requests `authorizer` checks.
-    public static BrokerNode launch(BrokerConfig config, HaltCallback halt, Authorizer authorizer) {
-        return launch(config, halt, authorizer, DataDirectory::open);
+    /// Like [#launch(BrokerConfig)], for a node that identifies and authorizes its clients.
+    public static BrokerNode launch(
+            BrokerConfig config,
+            HaltCallback halt,
+            Authenticator authenticator,
+            Authorizer authorizer) {
+        return launch(config, halt, authenticator, authorizer, DataDirectory::open);
     }
 
     /// Launches a node with a custom directory opener, so that tests can substitute the disk.
     static BrokerNode launch(
-            BrokerConfig config, HaltCallback halt, Authorizer authorizer, DirectoryOpener opener) {
+            BrokerConfig config,
+            HaltCallback halt,
+            Authenticator authenticator,
+            Authorizer authorizer,
+            DirectoryOpener opener) {
         BrokerNode node = null;
         try {
             StartupErrors.requireWritable(config.dataDir());
             DuplicateNodeMarker.requireAbsent(config.dataDir());
             LoopbackCheck.run(config);
-            node = new BrokerNode(ComponentConfigs.withClusterId(config), halt, authorizer);
+            node =
+                    new BrokerNode(
+                            ComponentConfigs.withClusterId(config),
+                            halt,
+                            authenticator,
+                            authorizer);
             node.open(opener);
             return node;
         } catch (RuntimeException e) {
@@ -268,7 +288,7 @@ public final class BrokerNode implements AutoCloseable {
             List<ServerServiceDefinition> internalServices,
             ServiceWiring clientServices,
             StallMonitor stallMonitor) {
-        var listeners = new NodeListeners(config, loops, state, metrics);
+        var listeners = new NodeListeners(config, loops, state, authenticator, metrics);
         shutdown.add(
                 Component.INTERNAL_LISTENER,
                 listeners.openInternalListener(internalServices, clientServices)::close);

@@ -9,6 +9,7 @@ import dev.weir.broker.group.core.GroupCoordinatorSettings;
 import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.net.NodeChannels;
+import dev.weir.broker.security.Authenticator;
 import dev.weir.log.LogDirectoryConfig;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.config.ConfigKeys;
@@ -171,7 +172,7 @@ final class ComponentConfigs {
                 start.offline());
     }
 
-    static GrpcServer.ListenerConfig listener(BrokerConfig config) {
+    static GrpcServer.ListenerConfig listener(BrokerConfig config, Authenticator authenticator) {
         return new GrpcServer.ListenerConfig(
                 config.listenAddress().toSocketAddress(),
                 config.get(BrokerConfigKey.GRPC_MAX_MESSAGE_BYTES),
@@ -183,6 +184,7 @@ final class ComponentConfigs {
                         - GrpcServer.KEEP_ALIVE_TIME_MS
                         - 2 * GROUP_RECONNECT_MS,
                 GrpcServer.PeerType.CLIENTS,
+                authenticator,
                 config.clusterId());
     }
 
@@ -194,6 +196,7 @@ final class ComponentConfigs {
                 DESCRIPTORS.nodeConnections(),
                 NODE_PING_TIMEOUT_MS,
                 GrpcServer.PeerType.NODES,
+                Authenticator.NONE,
                 config.clusterId());
     }
 

@@ -9,6 +9,7 @@ import dev.weir.broker.console.ConsoleServer;
 import dev.weir.broker.console.OriginValidator;
 import dev.weir.broker.grpc.InProcessGrpcServer;
 import dev.weir.broker.limits.NodeReadiness;
+import dev.weir.broker.security.Authenticator;
 import dev.weir.broker.security.RequestContext;
 
 import io.grpc.ManagedChannel;
@@ -44,7 +45,8 @@ record EmbeddedConsole(
             BrokerConfig config,
             List<ServerServiceDefinition> services,
             MetadataReadService metadata,
-            NodeReadiness state) {
+            NodeReadiness state,
+            Authenticator authenticator) {
         if (!config.get(BrokerConfigKey.CONSOLE_ENABLE)) {
             return Optional.empty();
         }
@@ -56,7 +58,13 @@ record EmbeddedConsole(
             var registry = config.find(BrokerConfigKey.SCHEMA_REGISTRY_URL);
             var dependencies =
                     new ConsoleServer.Dependencies(
-                            services, channel, inProcessServer::client, metadata, state, registry);
+                            services,
+                            channel,
+                            inProcessServer::client,
+                            metadata,
+                            state,
+                            authenticator,
+                            registry);
             var server =
                     new ConsoleServer(
                             address.toSocketAddress(),

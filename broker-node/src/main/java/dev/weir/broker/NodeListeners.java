@@ -10,6 +10,7 @@ import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.metrics.MetricsEndpoint;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.net.EventLoops;
+import dev.weir.broker.security.Authenticator;
 
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -26,7 +27,11 @@ import java.util.function.BooleanSupplier;
 /// @param loops the event loops that serve the connections
 /// @param state determines whether client calls are accepted
 record NodeListeners(
-        BrokerConfig config, EventLoops loops, NodeReadiness state, NodeMetrics metrics) {
+        BrokerConfig config,
+        EventLoops loops,
+        NodeReadiness state,
+        Authenticator authenticator,
+        NodeMetrics metrics) {
 
     /// Opens the listener for other nodes, which serves immediately.
     ///
@@ -52,7 +57,7 @@ record NodeListeners(
                             .map(service -> ServerInterceptors.intercept(service, responses))
                             .map(service -> ParsedRequestLimiter.wrap(service, budget))
                             .toList();
-            return start(ComponentConfigs.listener(config), guarded, services);
+            return start(ComponentConfigs.listener(config, authenticator), guarded, services);
         } catch (IOException e) {
             throw StartupErrors.cannotListen("listen.address", config.listenAddress(), e);
         }
@@ -76,7 +81,8 @@ record NodeListeners(
     /// Opens the web console. Returns empty if it is disabled or its default address is in use.
     Optional<EmbeddedConsole> openConsole(ServiceWiring services) {
         HttpServerDefaults.apply();
-        return EmbeddedConsole.open(config, services.services(), services.metadataReads(), state);
+        return EmbeddedConsole.open(
+                config, services.services(), services.metadataReads(), state, authenticator);
     }
 
     /// Opens the Prometheus endpoint. Returns empty if `metrics.address` is not set.

@@ -470,6 +470,7 @@ public final class ServiceWiring implements AutoCloseable {
         return kafkaFactory.createAdapter(
                 new KafkaListenerContext(
                         state,
+                        listener.authenticator(),
                         budgets.of(listener.peerType()),
                         workers,
                         admin,

@@ -1,14 +1,42 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.Dependency;
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 
+import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.broker.net.NodeChannels;
+import dev.weir.broker.net.PeerChannels;
+import dev.weir.broker.net.PeerClient;
+import dev.weir.broker.routing.LeaderRouter;
+import dev.weir.broker.routing.Route;
+import dev.weir.broker.routing.core.LeaderRetryPolicy;
+import dev.weir.broker.security.AccessControl;
+import dev.weir.broker.security.Authorizer;
+
+import io.grpc.netty.NettyChannelBuilder;
+import io.netty.bootstrap.Bootstrap;
+
 import org.junit.jupiter.api.Test;
+
+import java.net.Socket;
+import java.nio.channels.SocketChannel;
+import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /// Enforces the dependency rules of the broker's packages with ArchUnit.
 class BrokerArchitectureTest {
@@ -18,6 +46,20 @@ class BrokerArchitectureTest {
             new ClassFileImporter()
                     .withImportOption(new ImportOption.DoNotIncludeTests())
                     .importPackages("dev.weir.broker");
+
+    private static final DescribedPredicate<JavaClass> ADAPTERS =
+            resideInAnyPackage(
+                    "dev.weir.broker.grpc..",
+                    "dev.weir.broker.kafka..",
+                    "dev.weir.broker.console..");
+
+    /// The codecs of the services, and the transports between nodes.
+    private static final String[] WIRE_PACKAGES = {
+        "dev.weir.broker.*.wire",
+        "dev.weir.broker.net",
+        "dev.weir.broker.controller",
+        "dev.weir.broker.replication"
+    };
 
     @Test
     void corePackagesHaveNoIoDependencies() {
@@ -71,6 +113,95 @@ class BrokerArchitectureTest {
                 .areAssignableTo(Thread.class)
                 .because("core logic must be deterministic")
                 .check(CLASSES);
+    }
+
+    @Test
+    void adaptersDoNotSeeMetadataImage() {
+        assertNoAccess(
+                ADAPTERS,
+                resideInAnyPackage(
+                                "dev.weir.metadata.image..",
+                                "dev.weir.metadata.history..",
+                                "dev.weir.metadata.watch..")
+                        .or(equivalentTo(MetadataSource.class)),
+                "adapters read metadata through services, which authorize");
+    }
+
+    @Test
+    void adaptersDoNotAuthorize() {
+        assertNoAccess(
+                ADAPTERS,
+                belongToAnyOf(AccessControl.class).or(equivalentTo(Authorizer.class)),
+                "services authorize");
+    }
+
+    @Test
+    void adaptersDoNotSeeOtherNodes() {
+        assertNoAccess(
+                ADAPTERS,
+                belongToAnyOf(
+                                PeerChannels.class,
+                                PeerClient.class,
+                                NodeChannels.class,
+                                NettyChannelBuilder.class,
+                                Bootstrap.class,
+                                Socket.class,
+                                SocketChannel.class)
+                        .or(
+                                resideInAnyPackage(
+                                        "dev.weir.broker.controller..",
+                                        "dev.weir.broker.replication..")),
+                "only services communicate with other nodes");
+    }
+
+    @Test
+    void servicesSeeWireMessagesOnlyInCodecs() {
+        assertNoAccess(
+                not(ADAPTERS)
+                        .and(not(resideInAPackage("dev.weir.broker")))
+                        .and(not(resideInAnyPackage(WIRE_PACKAGES))),
+                resideInAnyPackage(
+                        "dev.weir.api..",
+                        "com.google.protobuf..",
+                        "com.google.rpc..",
+                        "io.grpc..",
+                        "org.apache.kafka..",
+                        "dev.weir.kafka.."),
+                "services take and return plain values");
+    }
+
+    @Test
+    void onlyRouterSearchesForLeaders() {
+        assertNoAccess(
+                not(belongToAnyOf(LeaderRouter.class, Route.class, LeaderRetryPolicy.class)),
+                belongToAnyOf(LeaderRetryPolicy.class),
+                "routing exists once");
+    }
+
+    /// Asserts that no class in `sources` depends on a class in `targets`, or calls a method that
+    /// returns one. ArchUnit does not count the latter as a dependency.
+    private static void assertNoAccess(
+            DescribedPredicate<JavaClass> sources,
+            DescribedPredicate<JavaClass> targets,
+            String reason) {
+        assertThat(CLASSES.that(sources)).isNotEmpty();
+        var violations = new TreeSet<String>();
+        for (var source : CLASSES.that(sources)) {
+            Stream.of(
+                            source.getDirectDependenciesFromSelf().stream()
+                                    .map(Dependency::getTargetClass),
+                            source.getMethodCallsFromSelf().stream()
+                                    .map(call -> call.getTarget().getRawReturnType()),
+                            source.getMethodReferencesFromSelf().stream()
+                                    .map(reference -> reference.getTarget().getRawReturnType()))
+                    .flatMap(types -> types)
+                    .filter(targets)
+                    .forEach(
+                            target ->
+                                    violations.add(
+                                            source.getName() + " -> " + target.getSimpleName()));
+        }
+        assertThat(violations).as(reason).isEmpty();
     }
 
     @Test

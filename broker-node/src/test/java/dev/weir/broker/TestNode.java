@@ -2,6 +2,7 @@
 package dev.weir.broker;
 
 import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.security.Authenticator;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.disk.Disk;
@@ -51,7 +52,12 @@ public final class TestNode implements AutoCloseable {
     private BrokerNode launch() {
         Authorizer authorizer = (_, action) -> !denied.contains(action);
         var launched =
-                BrokerNode.launch(config(), (reason, _) -> halts.add(reason), authorizer, opener);
+                BrokerNode.launch(
+                        config(),
+                        (reason, _) -> halts.add(reason),
+                        Authenticator.NONE,
+                        authorizer,
+                        opener);
         launched.awaitReady();
         return launched;
     }

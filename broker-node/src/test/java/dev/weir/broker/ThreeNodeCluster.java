@@ -8,6 +8,7 @@ import dev.weir.api.v1.ListTopicsRequest;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.HostPort;
+import dev.weir.broker.security.Authenticator;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.metadata.quorum.MetadataQuorum;
@@ -44,13 +45,20 @@ public final class ThreeNodeCluster implements AutoCloseable {
     private final Map<Integer, ManagedChannel> channels = new LinkedHashMap<>();
     private final ConcurrentLinkedQueue<String> halts = new ConcurrentLinkedQueue<>();
 
-    private volatile Authorizer authorizer = Authorizer.ALLOW_ALL;
+    private volatile IntFunction<Authorizer> authorizers = _ -> Authorizer.ALLOW_ALL;
+    private volatile Authenticator authenticator = Authenticator.NONE;
 
     private ThreeNodeCluster() {}
 
     /// Replaces the authorizer of all nodes, including the running ones.
     public void useAuthorizer(Authorizer next) {
-        authorizer = next;
+        authorizers = _ -> next;
+    }
+
+    /// Replaces the authenticator of all nodes, and gives each node id its own authorizer.
+    public void useSecurity(Authenticator next, IntFunction<Authorizer> byNode) {
+        authenticator = next;
+        authorizers = byNode;
     }
 
     private BrokerNode launch(BrokerConfig config) {
@@ -58,7 +66,9 @@ public final class ThreeNodeCluster implements AutoCloseable {
                 BrokerNode.launch(
                         config,
                         (reason, _) -> halts.add(reason),
-                        (caller, action) -> authorizer.allows(caller, action));
+                        remote -> authenticator.authenticate(remote),
+                        (caller, action) ->
+                                authorizers.apply(config.nodeId()).allows(caller, action));
         node.awaitReady();
         return node;
     }

@@ -10,7 +10,7 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.net.ContextHeader;
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.Authenticator;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.client.WeirClient;
 import dev.weir.metadata.config.Secret;
@@ -91,6 +91,7 @@ public final class ConsoleServer implements AutoCloseable {
             Function<RequestContext, WeirClient> clients,
             MetadataReadService metadata,
             NodeReadiness state,
+            Authenticator authenticator,
             @Nullable Secret<URI> schemaRegistry) {}
 
     /// Binds the address and starts serving.
@@ -206,9 +207,9 @@ public final class ConsoleServer implements AutoCloseable {
         calls.serve(exchange, body -> bridge.call(method, body, channel));
     }
 
-    private static RequestContext caller(HttpExchange exchange) {
+    private RequestContext caller(HttpExchange exchange) {
         return RequestContext.ofConnection(
-                Principal.ANONYMOUS,
+                dependencies.authenticator.authenticate(exchange.getRemoteAddress()),
                 PROTOCOL,
                 exchange.getRemoteAddress(),
                 RequestContext.Source.CLIENT);

@@ -7,7 +7,7 @@ import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.net.ContextHeader;
-import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.Authenticator;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestContext.Source;
 import dev.weir.mailbox.StreamTimer;
@@ -47,13 +47,15 @@ public final class CallerInterceptor implements ServerInterceptor {
     private static final Context.Key<RequestContext> CALLER = Context.key("weir-caller");
 
     private final NodeReadiness state;
+    private final Authenticator authenticator;
     private final boolean isInternal;
 
     /// Creates an interceptor.
     ///
     /// @param isInternal whether the callers are other nodes. Only then is their [ContextHeader]
     ///   read
-    public CallerInterceptor(NodeReadiness state, boolean isInternal) {
+    public CallerInterceptor(NodeReadiness state, Authenticator authenticator, boolean isInternal) {
+        this.authenticator = authenticator;
         this.state = state;
         this.isInternal = isInternal;
     }
@@ -74,7 +76,7 @@ public final class CallerInterceptor implements ServerInterceptor {
         }
         return isInternal
                 ? startTrusted(Source.OTHER_NODE, call, headers, next)
-                : start(connectionContext(call, Source.CLIENT), call, headers, next);
+                : start(connectionContext(call, authenticator, Source.CLIENT), call, headers, next);
     }
 
     /// Returns the interceptor for in-process calls, whose [ContextHeader] names the caller.
@@ -97,7 +99,7 @@ public final class CallerInterceptor implements ServerInterceptor {
         try {
             caller =
                     header == null
-                            ? connectionContext(call, source)
+                            ? connectionContext(call, Authenticator.NONE, source)
                             : ContextHeader.decode(header, source, StreamTimer.nowMs());
         } catch (ApiException e) {
             return reject(call, e.error());
@@ -105,9 +107,11 @@ public final class CallerInterceptor implements ServerInterceptor {
         return start(caller, call, headers, next);
     }
 
-    private static RequestContext connectionContext(ServerCall<?, ?> call, Source source) {
+    private static RequestContext connectionContext(
+            ServerCall<?, ?> call, Authenticator authenticator, Source source) {
         var address = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-        return RequestContext.ofConnection(Principal.ANONYMOUS, PROTOCOL, address, source);
+        return RequestContext.ofConnection(
+                authenticator.authenticate(address), PROTOCOL, address, source);
     }
 
     private static <Q, A> ServerCall.Listener<Q> start(

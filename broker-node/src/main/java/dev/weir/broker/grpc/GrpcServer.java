@@ -5,6 +5,7 @@ import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.ProtocolDetector;
+import dev.weir.broker.security.Authenticator;
 import dev.weir.client.net.LargeHttp2Frames;
 
 import io.grpc.BindableService;
@@ -93,6 +94,7 @@ public final class GrpcServer implements AutoCloseable {
             int maxConnections,
             long keepAliveTimeoutMs,
             PeerType peerType,
+            Authenticator authenticator,
             UUID clusterId) {}
 
     private GrpcServer(Server server, HealthStatusManager health) {
@@ -149,7 +151,10 @@ public final class GrpcServer implements AutoCloseable {
                         .workerEventLoopGroup(loops.workers())
                         .directExecutor()
                         .intercept(
-                                new CallerInterceptor(state, listener.peerType() == PeerType.NODES))
+                                new CallerInterceptor(
+                                        state,
+                                        listener.authenticator(),
+                                        listener.peerType() == PeerType.NODES))
                         .addTransportFilter(connectionLimiter(listener, metrics))
                         .addService(health.getHealthService())
                         .addService(ProtoReflectionServiceV1.newInstance())

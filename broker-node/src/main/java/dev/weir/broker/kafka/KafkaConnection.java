@@ -3,7 +3,6 @@ package dev.weir.broker.kafka;
 
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.limits.OpenStreamRegistry;
-import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.mailbox.SerialExecutor;
 import dev.weir.mailbox.StreamTimer;
@@ -88,7 +87,7 @@ final class KafkaConnection extends ChannelDuplexHandler
         this.streams = streams;
         this.caller =
                 RequestContext.ofConnection(
-                        Principal.ANONYMOUS,
+                        context.authenticator().authenticate(address),
                         "kafka",
                         address,
                         context.isInternal()

@@ -5,6 +5,7 @@ import dev.weir.broker.limits.ListenerMemoryBudgets;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.metrics.NodeMetrics;
+import dev.weir.broker.security.Authenticator;
 import dev.weir.kafka.KafkaApi;
 
 import java.util.concurrent.Executor;
@@ -20,6 +21,7 @@ import java.util.concurrent.Executor;
 /// @param isInternal whether the peers are other nodes that forward their clients' requests
 public record KafkaListenerContext(
         NodeReadiness state,
+        Authenticator authenticator,
         ListenerMemoryBudgets memory,
         Executor workers,
         Executor admin,

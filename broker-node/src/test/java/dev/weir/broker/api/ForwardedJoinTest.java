@@ -33,6 +33,7 @@ import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.routing.LeaderRouter;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.AccessControl;
+import dev.weir.broker.security.Authenticator;
 import dev.weir.broker.security.Authorizer.Resource;
 import dev.weir.broker.security.TestCallers;
 import dev.weir.mailbox.StreamTimer;
@@ -143,7 +144,9 @@ class ForwardedJoinTest {
             try {
                 server =
                         InProcessServerBuilder.forName(name)
-                                .intercept(new CallerInterceptor(state, isInternal))
+                                .intercept(
+                                        new CallerInterceptor(
+                                                state, Authenticator.NONE, isInternal))
                                 .addService(service)
                                 .build()
                                 .start();

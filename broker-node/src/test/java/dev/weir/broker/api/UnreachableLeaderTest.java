@@ -31,6 +31,7 @@ import dev.weir.broker.routing.LeaderRouter;
 import dev.weir.broker.routing.OffsetLookupService;
 import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.AccessControl;
+import dev.weir.broker.security.Authenticator;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.ClusterImage;
@@ -111,7 +112,7 @@ class UnreachableLeaderTest {
                                 () -> true)) {
             var server =
                     InProcessServerBuilder.forName(name)
-                            .intercept(new CallerInterceptor(state, false))
+                            .intercept(new CallerInterceptor(state, Authenticator.NONE, false))
                             .addService(
                                     new ExplainGrpcHandler(
                                             service(source, groups, timers),

@@ -23,6 +23,7 @@ import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.produce.ProduceService;
 import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.AccessControl;
+import dev.weir.broker.security.Authenticator;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.TestCallers;
 import dev.weir.metadata.image.ClusterImage;
@@ -87,7 +88,7 @@ class InternalErrorsTest {
         state.advance(NodeReadiness.Stage.READY);
         var server =
                 InProcessServerBuilder.forName(name)
-                        .intercept(new CallerInterceptor(state, false))
+                        .intercept(new CallerInterceptor(state, Authenticator.NONE, false))
                         .addService(
                                 new MetadataServiceGrpc.MetadataServiceImplBase() {
                                     @Override

@@ -18,6 +18,7 @@ import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.net.TopicRefs;
+import dev.weir.broker.security.Authenticator;
 import dev.weir.broker.security.Authorizer.Resource;
 import dev.weir.kafka.KafkaApi;
 
@@ -96,6 +97,7 @@ class GroupAuthorizationTest {
                 BrokerNode.launch(
                         config,
                         (_, _) -> {},
+                        Authenticator.NONE,
                         (_, action) ->
                                 !(isRestricted
                                         && action.resource() instanceof Resource.Topic(var name)

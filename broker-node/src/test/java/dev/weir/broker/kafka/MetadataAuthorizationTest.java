@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.weir.broker.BrokerNode;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.security.Authenticator;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Authorizer.Resource;
@@ -82,7 +83,12 @@ class MetadataAuthorizationTest {
         settings.put("console.address", "127.0.0.1:" + consolePort);
         var config = BrokerConfig.of(settings);
         TestNode.format(config);
-        node = BrokerNode.launch(config, (_, _) -> {}, MetadataAuthorizationTest::allows);
+        node =
+                BrokerNode.launch(
+                        config,
+                        (_, _) -> {},
+                        Authenticator.NONE,
+                        MetadataAuthorizationTest::allows);
         node.awaitReady();
         client = WeirClient.connect("127.0.0.1:" + node.port());
         kafka = new RawKafkaClient(node.port());

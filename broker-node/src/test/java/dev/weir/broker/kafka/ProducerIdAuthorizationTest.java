@@ -9,6 +9,7 @@ import dev.weir.broker.TestNode;
 import dev.weir.broker.api.TestApiClient;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.security.Authenticator;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Authorizer.Resource;
@@ -44,7 +45,7 @@ class ProducerIdAuthorizationTest {
                 (_, action) ->
                         action.operation() != Operation.WRITE
                                 || writable.contains(action.resource());
-        try (var node = BrokerNode.launch(config, (_, _) -> {}, authorizer)) {
+        try (var node = BrokerNode.launch(config, (_, _) -> {}, Authenticator.NONE, authorizer)) {
             node.awaitReady();
             var channel =
                     Grpc.newChannelBuilder(

@@ -19,11 +19,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /// Builds record batches and Kafka Produce and Fetch requests for tests.
-final class RecordRequestFactory {
+public final class RecordRequestFactory {
 
     private RecordRequestFactory() {}
 
-    static ByteBuffer batch(Compression codec, String... values) {
+    public static ByteBuffer batch(Compression codec, String... values) {
         var builder = new RecordBatchBuilder(codec, 1 << 20);
         for (var value : values) {
             var bytes = value.getBytes(StandardCharsets.UTF_8);
@@ -40,7 +40,8 @@ final class RecordRequestFactory {
                 RecordBatchFormat.CRC_POSITION, RecordBatch.peek(batch, 0).computeCrc());
     }
 
-    static ProduceRequestData produce(int acks, String topic, int partition, ByteBuffer batch) {
+    public static ProduceRequestData produce(
+            int acks, String topic, int partition, ByteBuffer batch) {
         var request = new ProduceRequestData().setAcks((short) acks).setTimeoutMs(10_000);
         request.topicData()
                 .add(
@@ -56,7 +57,7 @@ final class RecordRequestFactory {
         return request;
     }
 
-    static FetchRequestData fetch(String topic, int partition, long offset) {
+    public static FetchRequestData fetch(String topic, int partition, long offset) {
         return new FetchRequestData()
                 .setMaxWaitMs(500)
                 .setMinBytes(1)
