@@ -3,10 +3,18 @@ package dev.weir.broker.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.api.v1.ProduceRequest;
+import dev.weir.api.v1.Receipt;
+import dev.weir.api.v1.RecordPosition;
 import dev.weir.broker.EmptyPartitionRegistry;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.grpc.produce.ProduceCall;
+import dev.weir.broker.grpc.produce.ProduceRequestDispatcher;
+import dev.weir.broker.grpc.produce.ProtoRecordBatchEncoder;
+import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.TestResources;
+import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.net.ContextHeader;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.net.TopicRefs;
@@ -27,6 +35,9 @@ import dev.weir.broker.security.TestCallers;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.PartitionCreated;
+import dev.weir.metadata.record.PartitionState;
+import dev.weir.metadata.record.TopicCreated;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordReader;
 import dev.weir.replica.core.Acks;
@@ -41,6 +52,7 @@ import org.junit.jupiter.api.Test;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -63,6 +75,7 @@ class ForwardedProduceTest {
     private final StreamTimer timers = new StreamTimer();
     private LeaderRouter.Scheduler scheduler = LeaderRouter.Scheduler.of(timers);
     private volatile Leadership leadership = new Leadership.Leader(1, 0);
+    private ClusterImage image = ClusterImage.EMPTY;
     private ProduceSession session;
 
     /// Records the outcome of one batch.
@@ -115,6 +128,10 @@ class ForwardedProduceTest {
     }
 
     private ProduceSession session(long deadlineMs) {
+        return service().openSession(TestCallers.client("anna", deadlineMs));
+    }
+
+    private ProduceService service() {
         var leaders = new LeaderRouter(SELF, _ -> leadership, scheduler);
         var connector =
                 UpstreamProduceStream.Connector.of(
@@ -122,9 +139,8 @@ class ForwardedProduceTest {
         var access = new AccessControl(Authorizer.ALLOW_ALL);
         var router =
                 new RequestPartitionResolver(
-                        SELF, () -> ClusterImage.EMPTY, new EmptyPartitionRegistry(), access);
-        return new ProduceService(router, leaders, connector, TestResources.create())
-                .openSession(TestCallers.client("anna", deadlineMs));
+                        SELF, () -> image, new EmptyPartitionRegistry(), access);
+        return new ProduceService(router, leaders, connector, TestResources.create());
     }
 
     private ResolvedTopic topic() {
@@ -563,6 +579,48 @@ class ForwardedProduceTest {
 
         assertThat(one.next().value()).hasSameSizeAs(value);
         assertThat(one.next().value()).isEqualTo("v6");
+    }
+
+    @Test
+    void closeReleasesMemoryOfStructuredRecordsInFlight() {
+        useManualScheduler();
+        var budget = new MemoryBudget(100);
+        budget.charge(10);
+        var request =
+                ProduceRequest.newBuilder()
+                        .setTopic(TestApiClient.topic("orders"))
+                        .setRecords(TestApiClient.records("v"));
+        var responses = new AtomicInteger();
+        var call =
+                new ProduceCall(budget, 10, RequestMeters.NONE) {
+                    @Override
+                    protected void respond(List<Receipt> receipts, List<RecordPosition> positions) {
+                        responses.incrementAndGet();
+                    }
+
+                    @Override
+                    protected void respond(ApiError error) {
+                        responses.incrementAndGet();
+                    }
+                };
+        image =
+                ClusterImage.EMPTY.with(
+                        List.of(
+                                new TopicCreated(partition.topicId(), "orders"),
+                                new PartitionCreated(
+                                        partition.topicId(),
+                                        0,
+                                        PartitionState.builder(List.of(1), List.of(new UUID(9, 1)))
+                                                .build())));
+        var encoder = new ProtoRecordBatchEncoder(_ -> 1 << 20, System::currentTimeMillis);
+        new ProduceRequestDispatcher(service(), encoder)
+                .produce(request.build(), session, RequestContext.NO_DEADLINE, call);
+        one.next();
+
+        session.close();
+
+        assertThat(budget.usedBytes()).isZero();
+        assertThat(responses).hasValue(0);
     }
 
     @Test

@@ -165,7 +165,7 @@ final class PartitionForwarder implements Route.Listener {
         route.close();
         for (var request : queue.clear()) {
             onEnded();
-            request.batch.release();
+            request.batch.discard();
         }
     }
 

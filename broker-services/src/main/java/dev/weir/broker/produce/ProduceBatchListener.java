@@ -28,4 +28,7 @@ public interface ProduceBatchListener {
     /// Called when the batch has failed. It was not stored, unless the error says that it may have
     /// been.
     void onRejected(ApiError error);
+
+    /// Called instead of an outcome if the session was closed while the batch was being forwarded.
+    default void onDiscarded() {}
 }

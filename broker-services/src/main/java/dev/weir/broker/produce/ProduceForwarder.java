@@ -114,7 +114,7 @@ final class ProduceForwarder implements UpstreamProduceStream.Listener {
         var batch = request.batch;
         if (isClosed) {
             onForwardEnded(batch.partition);
-            batch.release();
+            batch.discard();
             return;
         }
         var partition = partitions.get(batch.partition);

@@ -126,12 +126,19 @@ final class SubmittedBatch implements ProduceListener {
         }
     }
 
+    /// Ends a forwarded batch without an outcome, because the session was closed.
+    void discard() {
+        if (complete()) {
+            listener.onDiscarded();
+        }
+    }
+
     private boolean complete() {
         release();
         return isCompleted.compareAndSet(false, true);
     }
 
-    void release() {
+    private void release() {
         if (isReleased.compareAndSet(false, true)) {
             listener.onBytesReleased();
         }

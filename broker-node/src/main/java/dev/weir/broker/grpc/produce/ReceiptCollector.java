@@ -29,6 +29,8 @@ final class ReceiptCollector {
         record Stored(Receipt receipt) implements Outcome {}
 
         record Rejected(ApiError error) implements Outcome {}
+
+        record Discarded() implements Outcome {}
     }
 
     private final UUID topicId;
@@ -67,6 +69,11 @@ final class ReceiptCollector {
             public void onRejected(ApiError error) {
                 onOutcome(index, new Outcome.Rejected(error));
             }
+
+            @Override
+            public void onDiscarded() {
+                onOutcome(index, new Outcome.Discarded());
+            }
         };
     }
 
@@ -82,6 +89,7 @@ final class ReceiptCollector {
     }
 
     private void complete() {
+        call.onBytesReleased();
         var receipts = new ArrayList<Receipt>(batches.size());
         var positions = new RecordPosition[recordCount];
         var stored = new TreeSet<Integer>();
@@ -96,9 +104,12 @@ final class ReceiptCollector {
                 }
                 case Outcome.Rejected(ApiError error) ->
                         rejection = rejection == null ? error : rejection;
+                case Outcome.Discarded() -> {
+                    // The producer is gone.
+                    return;
+                }
             }
         }
-        call.onBytesReleased();
         if (rejection == null) {
             call.respond(receipts, Arrays.asList(positions));
         } else if (stored.isEmpty()) {
