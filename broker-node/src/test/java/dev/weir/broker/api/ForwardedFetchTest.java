@@ -25,6 +25,7 @@ import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.broker.security.TestCallers;
 import dev.weir.log.LogSlice;
+import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.record.RecordBatch;
 import dev.weir.replica.core.OffsetQuery;
@@ -65,7 +66,7 @@ class ForwardedFetchTest {
                     new EmptyPartitionRegistry(), id -> Optional.ofNullable(peers.get(id)));
     private final FetchMemoryLimiter budget = node.resources.memory(TestCallers.ANONYMOUS).fetch();
     private final Reader reader = new Reader();
-    private final FetchStream stream = node.service.openStream(TestCallers.ANONYMOUS, reader);
+    private FetchStream stream = node.service.openStream(TestCallers.ANONYMOUS, reader);
 
     /// A fake leader that accepts fetch streams.
     private static final class Leader extends FetchServiceGrpc.FetchServiceImplBase {
@@ -286,6 +287,20 @@ class ForwardedFetchTest {
         assertThat(nextDelivery().bounds().leaderEpoch()).isEqualTo(5);
         assertThat(reader.deliveries).isEmpty();
         assertThat(reader.ended).isEmpty();
+    }
+
+    @Test
+    void leavesExpiryOfDeadlineToTransport() {
+        stream.onTransportClosed();
+        stream = node.service.openStream(TestCallers.client("anna", StreamTimer.nowMs()), reader);
+        stream.start();
+        node.leadership = new Leadership.NoLeader(0);
+
+        subscribe();
+
+        assertThat(reader.ended).isEmpty();
+        node.leadership = new Leadership.Leader(2, 1);
+        assertThat(two.nextSubscribe().getStart().getEarliest()).isTrue();
     }
 
     @Test

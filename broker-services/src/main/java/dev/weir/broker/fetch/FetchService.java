@@ -90,7 +90,9 @@ public final class FetchService {
 
     /// Creates a fetch stream, which does nothing until [FetchStream#start].
     public FetchStream openStream(RequestContext caller, FetchStream.Responder responder) {
-        return new FetchStream(this, caller, responder);
+        // The transport ends the stream at its deadline. A stream to a leader would end slightly
+        // earlier, and its subscriptions would report that there is no leader.
+        return new FetchStream(this, caller.withoutDeadline(), responder);
     }
 
     /// Reads decoded records. Requires `READ` on the topic.
