@@ -67,18 +67,18 @@ public final class RequestPartitionResolver {
     ///
     /// @param requestEpoch the leader epoch in the request, used only to build the error: a stale
     ///   epoch turns `NOT_LEADER` into `FENCED_LEADER_EPOCH`
-    /// @throws ApiException `NOT_LEADER` or `NO_LEADER` if this node has no replica,
-    ///   `UNKNOWN_TOPIC_ID` if the topic has been deleted since it was resolved
+    /// @throws ApiException `NOT_LEADER` or `NO_LEADER` if this node has no replica, or
+    ///   `UNKNOWN_TOPIC_ID` if that is because the topic has been deleted
     public Partition replica(TopicIdPartition id, OptionalInt requestEpoch) {
+        var replica = partitions.find(id);
+        if (replica.isPresent()) {
+            return replica.get();
+        }
         var topic =
                 image.get()
                         .topics()
                         .topic(id.topicId())
                         .orElseThrow(() -> new ApiException(TopicErrors.unknown(id.topicId())));
-        var replica = partitions.find(id);
-        if (replica.isPresent()) {
-            return replica.get();
-        }
         var state = topic.partitions().get(id.partition());
         var errors = new PartitionErrors(topic.name(), id.partition(), requestEpoch);
         int leader = state.leader().orElse(PartitionAssignment.NO_LEADER);
