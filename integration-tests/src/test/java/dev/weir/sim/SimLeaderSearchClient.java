@@ -40,6 +40,10 @@ final class SimLeaderSearchClient {
     /// A tolerance for messages that are in flight when something changes.
     private static final int SLACK_MS = 20;
 
+    /// The time that a replaced leader has to tell the outcome of a request that it may have
+    /// applied.
+    private static final int REPLACED_LEADER_WAIT_MS = 1_000;
+
     /// The routing node's end of an attempt.
     private record Sent(int number, CompletableFuture<Integer> response, Runnable onServed) {}
 
@@ -333,6 +337,9 @@ final class SimLeaderSearchClient {
                         current == null
                                 ? LeaderRetryPolicy.POLL_INTERVAL_MS
                                 : LeaderRetryPolicy.LEADER_CHECK_INTERVAL_MS;
+                if (current != null && kind == Kind.IF_NOT_APPLIED) {
+                    maxDelayMs += REPLACED_LEADER_WAIT_MS;
+                }
                 int startedAt = step;
                 engine.schedule(maxDelayMs + 1, "soon", () -> checkRequested(leader, startedAt));
             }

@@ -175,6 +175,34 @@ class LeaderRouterTest {
     }
 
     @Test
+    void takesOutcomeFromReplacedLeaderThatStillResponds() {
+        var applied = call(Retry.IF_NOT_APPLIED);
+        var refused = call(Retry.IF_NOT_APPLIED);
+        leadership = new Leadership.Leader(2, 5);
+        clock.advance(2 * LeaderRetryPolicy.LEADER_CHECK_INTERVAL_MS);
+
+        sent.getFirst().response.complete("applied");
+        reject(ErrorReason.NOT_LEADER, 5);
+        sent.getLast().response.complete("retried");
+
+        assertThat(applied).isCompletedWithValue("applied");
+        assertThat(refused).isCompletedWithValue("retried");
+        assertThat(sent).extracting(Sent::nodeId).containsExactly(1, 1, 2);
+    }
+
+    @Test
+    void singleAttemptReportsRejectionByReplacedLeader() {
+        var result = call(Retry.NEVER);
+        leadership = new Leadership.Leader(2, 5);
+        clock.advance(LeaderRetryPolicy.LEADER_CHECK_INTERVAL_MS);
+
+        reject(ErrorReason.NOT_LEADER, 5);
+
+        assertThat(reason(result)).isEqualTo(ErrorReason.NO_LEADER);
+        assertThat(sent).hasSize(1);
+    }
+
+    @Test
     void returnsNonRetriableErrorToCaller() {
         var result = call(Retry.ALWAYS);
 

@@ -37,6 +37,11 @@ public final class Route {
         default boolean keepsWaiting() {
             return false;
         }
+
+        /// Returns how long an attempt is kept after the metadata has stopped showing its leader.
+        default long replacedLeaderWaitMs() {
+            return 0;
+        }
     }
 
     private final LeaderRouter router;
@@ -102,10 +107,10 @@ public final class Route {
     }
 
     private void poll() {
-        if (isClosed) {
+        long nowMs = router.nowMs();
+        if (isClosed || (current != null && current.isAwaited(nowMs))) {
             return;
         }
-        long nowMs = router.nowMs();
         switch (policy.next(router.leader(target.partition()), nowMs)) {
             case Step.Send(var leader) -> attempt(leader);
             case Step.Wait _ when current != null -> {}
@@ -157,6 +162,7 @@ public final class Route {
     /// current are ignored, so late responses need no special handling.
     public final class Attempt {
         private final Leadership.Leader leader;
+        private long outdatedSinceMs = Long.MAX_VALUE;
 
         private Attempt(Leadership.Leader leader) {
             this.leader = leader;
@@ -225,6 +231,15 @@ public final class Route {
                 policy.onFailed(router.nowMs());
                 retry();
             }
+        }
+
+        /// Returns whether the attempt's node is still the leader, or still has time to respond.
+        private boolean isAwaited(long nowMs) {
+            if (!isOutdated()) {
+                return true;
+            }
+            outdatedSinceMs = Math.min(outdatedSinceMs, nowMs);
+            return nowMs - outdatedSinceMs < listener.replacedLeaderWaitMs();
         }
 
         private void retry() {

@@ -19,10 +19,10 @@ import java.util.concurrent.Executor;
 /// Thread-safe. Events are processed serially, on the threads that report them.
 final class RoutedCall<A> implements Route.Listener {
 
-    /// The time that a replaced leader has to respond to a request that is never retried.
+    /// The time that a replaced leader has to respond to a request that is not freely retriable.
+    /// Only that node knows the outcome, and after a planned change it responds.
     private static final long REPLACED_LEADER_WAIT_MS = 1_000;
 
-    private final LeaderRouter.Scheduler scheduler;
     private final RequestContext caller;
     private final Retry retry;
     private final LeaderRequest<A> request;
@@ -39,7 +39,6 @@ final class RoutedCall<A> implements Route.Listener {
             Retry retry,
             LeaderRequest<A> request,
             Executor executor) {
-        this.scheduler = router.scheduler();
         this.caller = caller;
         this.retry = retry == Retry.NEVER ? Retry.IF_NOT_APPLIED : retry;
         this.onlyAttemptAt = retry == Retry.NEVER ? target : null;
@@ -100,16 +99,12 @@ final class RoutedCall<A> implements Route.Listener {
     }
 
     @Override
+    public long replacedLeaderWaitMs() {
+        return retry == Retry.ALWAYS ? 0 : REPLACED_LEADER_WAIT_MS;
+    }
+
+    @Override
     public void onAbandoned(Route.Attempt attempt) {
-        if (onlyAttemptAt != null && inFlight != null) {
-            // No other attempt follows, and a node that does not hang still knows the outcome.
-            route.close();
-            var _ = inFlight.thenAccept(result::complete);
-            scheduler.schedule(
-                    REPLACED_LEADER_WAIT_MS,
-                    () -> executor.execute(() -> onFailed(outcomeUnknown(attempt))));
-            return;
-        }
         if (retry == Retry.IF_NOT_APPLIED) {
             onFailed(outcomeUnknown(attempt));
         }

@@ -161,11 +161,6 @@ public final class LeaderRetryPolicy {
         backoffMs = MIN_BACKOFF_MS;
     }
 
-    /// Returns the target of the attempt in flight, or null if there is none.
-    public Leadership.@Nullable Leader inFlightLeader() {
-        return isInFlight ? leader : null;
-    }
-
     /// Returns whether `current` needs a new attempt. A node that is reelected while it holds the
     /// request handles the new epoch itself.
     private boolean isNew(Leadership.Leader current) {

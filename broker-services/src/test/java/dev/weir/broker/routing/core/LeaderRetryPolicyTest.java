@@ -34,7 +34,6 @@ class LeaderRetryPolicyTest {
     void sendsToLeaderOnce() {
         assertThat(policy.next(leader(1, 4), 0)).isEqualTo(send(1, 4));
         assertThat(policy.next(leader(1, 4), 200)).isEqualTo(leaderCheckWait());
-        assertThat(policy.inFlightLeader()).isEqualTo(leader(1, 4));
     }
 
     @Test
