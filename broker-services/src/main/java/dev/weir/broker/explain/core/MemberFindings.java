@@ -5,7 +5,10 @@ import dev.weir.broker.explain.core.Finding.Measure;
 import dev.weir.broker.group.core.GroupSnapshot.Member;
 import dev.weir.broker.group.core.MemberState;
 import dev.weir.broker.group.core.SubscriptionResolver;
+import dev.weir.broker.group.core.VisibleGroup;
+import dev.weir.metadata.image.TopicImage;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -101,15 +104,17 @@ final class MemberFindings {
 
     static Optional<Finding> withoutTopics(GroupFacts facts) {
         var topics = new SubscriptionResolver(facts.image().topics());
+        var isVisible = facts.visibility().topics();
         var missing = new TreeSet<String>();
-        var subscribers =
-                members(
-                        facts,
-                        member ->
-                                missing.addAll(
-                                        topics.missing(member.state().subscription()).stream()
-                                                .filter(facts.visibility().topics())
-                                                .toList()));
+        var subscribers = new ArrayList<Member>();
+        for (var member :
+                VisibleGroup.of(facts.group(), facts.image(), isVisible).group().members()) {
+            var names = topics.missing(member.state().subscription(), isVisible);
+            if (!names.isEmpty()) {
+                missing.addAll(names);
+                subscribers.add(member);
+            }
+        }
         if (missing.isEmpty()) {
             return Optional.empty();
         }
@@ -138,8 +143,9 @@ final class MemberFindings {
                         member ->
                                 member.isConnected()
                                         && member.state().ownership().isEmpty()
-                                        && !topics.resolve(member.state().subscription())
-                                                .isEmpty());
+                                        && topics.resolve(member.state().subscription()).stream()
+                                                .map(TopicImage::name)
+                                                .anyMatch(facts.visibility().topics()));
         if (idle.isEmpty() || facts.group().isReconciling()) {
             return Optional.empty();
         }

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /// Resolves the topic names and patterns of subscriptions to the topics that exist in one metadata
 /// image.
@@ -26,8 +27,11 @@ public final class SubscriptionResolver {
         this.topics = topics;
     }
 
-    /// Returns the subscribed names that are not topics, plus the pattern if it matches no topic.
-    public List<String> missing(GroupSubscription subscription) {
+    /// Returns the subscribed names that are not topics, plus the pattern if it matches no visible
+    /// topic. The result is the same whether or not any hidden topic exists.
+    ///
+    /// @param isVisible tests a topic name, which need not exist
+    public List<String> missing(GroupSubscription subscription, Predicate<String> isVisible) {
         var missing = new ArrayList<String>();
         for (var name : subscription.topics()) {
             if (topics.topic(name).isEmpty()) {
@@ -35,9 +39,12 @@ public final class SubscriptionResolver {
             }
         }
         var pattern = subscription.pattern();
-        if (!pattern.isEmpty() && matching(pattern).isEmpty()) {
+        if (!pattern.isEmpty()
+                && matching(pattern).stream().map(TopicImage::name).noneMatch(isVisible)) {
             missing.add(pattern);
         }
+        // A pattern may spell out a hidden name too.
+        missing.removeIf(isVisible.negate());
         return missing;
     }
 

@@ -235,6 +235,36 @@ class GroupFindingsTest {
     }
 
     @Test
+    void patternDoesNotRevealWhetherItMatchesAHiddenTopic() {
+        visibility = new Visibility(name -> !name.startsWith("secret"), _ -> true);
+        groups.mayDescribe = visibility.topics();
+        groups.joinMatching("[s]ecret.*");
+        var withoutTopic = findings();
+
+        groups.createTopic("secret", 1);
+
+        assertThat(findings()).isEqualTo(withoutTopic);
+        assertThat(codes()).containsExactly(FindingCode.GROUP_TOPICS_MISSING);
+    }
+
+    @Test
+    void patternOfMemberThatOwnsHiddenPartitionsIsNotQuoted() {
+        visibility = new Visibility(name -> !name.startsWith("secret"), _ -> true);
+        groups.createTopic("secret", 1);
+        groups.joinMatching("(secret)");
+
+        assertThat(codes()).containsExactly(FindingCode.GROUP_HEALTHY);
+    }
+
+    @Test
+    void namesAllMembersThatSubscribeToAMissingTopic() {
+        groups.join("later");
+        groups.join("later");
+
+        assertThat(onlyFinding().cause()).contains("(m1)", "(m2)");
+    }
+
+    @Test
     void hiddenTopicsAreNotDiagnosedWhetherOrNotTheyExist() {
         long member = groups.join("t");
         groups.join("missing");

@@ -52,7 +52,7 @@ public final class GroupFixture {
     Optional<UUID> incarnation = Optional.empty();
 
     /// The permission of the next members.
-    Predicate<String> mayDescribe = _ -> true;
+    public Predicate<String> mayDescribe = _ -> true;
 
     public long nowMs = 1_000;
     private long lastCallId;
@@ -161,7 +161,7 @@ public final class GroupFixture {
         return join("", "", List.of(topics));
     }
 
-    long joinMatching(String pattern) {
+    public long joinMatching(String pattern) {
         return join("", "", List.of(), pattern);
     }
 
