@@ -45,7 +45,8 @@ class GatewaySessionTest {
                             new PeerConnection(
                                     nodeId,
                                     new Endpoint("127.0.0.1", node.getLocalPort()),
-                                    new Bootstrap().group(loop).channel(NioSocketChannel.class)));
+                                    new Bootstrap().group(loop).channel(NioSocketChannel.class),
+                                    List.of(Unpooled.wrappedBuffer(new byte[1]))));
 
     GatewaySessionTest() throws IOException {}
 
@@ -70,10 +71,18 @@ class GatewaySessionTest {
         CompletableFuture.runAsync(() -> request.cancel(false), loop).join();
     }
 
-    private Socket accept(int requests) throws IOException {
+    /// Accepts a connection, and reads its greeting and `requests` further requests.
+    private Socket acceptWithoutResponse(int requests) throws IOException {
         var socket = node.accept();
         socket.setSoTimeout(20_000);
-        assertThat(socket.getInputStream().readNBytes(requests)).hasSize(requests);
+        assertThat(socket.getInputStream().readNBytes(1 + requests)).hasSize(1 + requests);
+        return socket;
+    }
+
+    /// Also responds to the greeting.
+    private Socket accept(int requests) throws IOException {
+        var socket = acceptWithoutResponse(requests);
+        socket.getOutputStream().write(new byte[] {0, 0, 0, 1, 0});
         return socket;
     }
 
@@ -104,6 +113,21 @@ class GatewaySessionTest {
 
             assertThat(second.join()).isEqualTo((byte) 22);
             assertThat(socket.getInputStream().read()).isEqualTo(-1);
+        }
+    }
+
+    @Test
+    void requestDoesNotWaitBehindOneThatWasCancelledDuringTheGreeting() throws IOException {
+        var cancelled = send(true);
+        try (var first = acceptWithoutResponse(1)) {
+            cancel(cancelled);
+            var next = send(true);
+
+            assertThat(first.getInputStream().read()).isEqualTo(-1);
+            try (var second = accept(1)) {
+                second.getOutputStream().write(new byte[] {0, 0, 0, 1, 22});
+                assertThat(next.join()).isEqualTo((byte) 22);
+            }
         }
     }
 

@@ -5,7 +5,6 @@ import static dev.weir.broker.group.GroupCoordinator.OFFSETS_TOPIC;
 
 import dev.weir.broker.coordinator.CoordinatorTopic;
 import dev.weir.broker.error.ApiException;
-import dev.weir.broker.gateway.GatewaySession.Exchange;
 import dev.weir.broker.limits.RequestResources;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.net.ContextHeader;
@@ -74,16 +73,11 @@ public final class GatewayService {
                     if (broker == null) {
                         return null;
                     }
-                    var connection =
-                            new PeerConnection(
-                                    nodeId,
-                                    broker.registration().internalEndpoint(),
-                                    new Bootstrap().group(loop).channel(channelType));
-                    var context = greeting.apply(ContextHeader.encode(caller, StreamTimer.nowMs()));
-                    var _ =
-                            connection.send(
-                                    new Exchange<>(context, _ -> true, null, (_, _) -> true));
-                    return connection;
+                    return new PeerConnection(
+                            nodeId,
+                            broker.registration().internalEndpoint(),
+                            new Bootstrap().group(loop).channel(channelType),
+                            greeting.apply(ContextHeader.encode(caller, StreamTimer.nowMs())));
                 });
     }
 

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -65,7 +66,9 @@ final class PeerConnection extends ChannelInboundHandlerAdapter {
     }
 
     /// Starts connecting. Requests are queued until the connection is established.
-    PeerConnection(int nodeId, Endpoint address, Bootstrap bootstrap) {
+    ///
+    /// @param greeting the frame of the first request, whose response is ignored
+    PeerConnection(int nodeId, Endpoint address, Bootstrap bootstrap, List<ByteBuf> greeting) {
         this.nodeId = nodeId;
         var connecting =
                 bootstrap
@@ -77,6 +80,8 @@ final class PeerConnection extends ChannelInboundHandlerAdapter {
         // Without a file descriptor, the channel has no event loop and must not be used.
         isClosed = !channel.isRegistered();
         connecting.addListener(done -> onConnected(done.isSuccess()));
+        // Cancelled at once, so that it does not keep an otherwise unused connection open.
+        write(new Exchange<>(greeting, _ -> true, null, (_, _) -> true)).cancel(false);
     }
 
     private void onConnected(boolean isSuccess) {
@@ -94,6 +99,12 @@ final class PeerConnection extends ChannelInboundHandlerAdapter {
 
     /// See [GatewaySession#send].
     <T> CompletableFuture<T> send(Exchange<T> exchange) {
+        var result = write(exchange);
+        var _ = result.whenComplete((_, _) -> closeIfUnused());
+        return result;
+    }
+
+    private <T> CompletableFuture<T> write(Exchange<T> exchange) {
         if (isClosed) {
             return exchange.reject(nodeId, "cannot connect");
         }
@@ -105,7 +116,6 @@ final class PeerConnection extends ChannelInboundHandlerAdapter {
         if (isConnected) {
             channel.flush();
         }
-        var _ = result.whenComplete((_, _) -> closeIfUnused());
         return result;
     }
 
