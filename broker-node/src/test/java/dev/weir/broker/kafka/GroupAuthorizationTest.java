@@ -67,7 +67,9 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 
 /// Tests that the group APIs of both protocols reveal no topic that the caller may not describe.
 @Tag("long")
@@ -78,6 +80,9 @@ class GroupAuthorizationTest {
 
     /// Whether all operations on topics named `secret...` are denied.
     private static volatile boolean isRestricted;
+
+    /// The resources that have been authorized.
+    private static final Set<Resource> CHECKED = ConcurrentHashMap.newKeySet();
 
     private static BrokerNode node;
     private static ManagedChannel channel;
@@ -98,10 +103,12 @@ class GroupAuthorizationTest {
                         config,
                         (_, _) -> {},
                         Authenticator.NONE,
-                        (_, action) ->
-                                !(isRestricted
-                                        && action.resource() instanceof Resource.Topic(var name)
-                                        && name.startsWith("secret")));
+                        (_, action) -> {
+                            CHECKED.add(action.resource());
+                            return !(isRestricted
+                                    && action.resource() instanceof Resource.Topic(var name)
+                                    && name.startsWith("secret"));
+                        });
         node.awaitReady();
         channel = ManagedChannelBuilder.forAddress("127.0.0.1", node.port()).usePlaintext().build();
         admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + node.port()));
@@ -156,6 +163,28 @@ class GroupAuthorizationTest {
                                         topic().setTopicId(openId))))
                 .map(GroupAuthorizationTest::result)
                 .containsExactly("UNKNOWN_TOPIC_ID -1", "UNKNOWN_TOPIC_ID -1", "NONE 7");
+    }
+
+    @Test
+    void offsetFetchOfMemberDoesNotFilterTheWholeGroup() {
+        var joined =
+                heartbeat(joining("member").setSubscribedTopicNames(List.of("open", "secret")));
+        var group =
+                new OffsetFetchRequestGroup()
+                        .setGroupId("member")
+                        .setMemberId("m")
+                        .setMemberEpoch(joined.memberEpoch())
+                        .setTopics(List.of(topic().setName("open")));
+        var request = new OffsetFetchRequestData().setGroups(List.of(group));
+        CHECKED.clear();
+
+        var response =
+                client.call(KafkaApi.OFFSET_FETCH, 9, request, new OffsetFetchResponseData());
+
+        assertThat(response.groups().getFirst().errorCode()).isZero();
+        assertThat(CHECKED)
+                .contains(new Resource.Topic("open"))
+                .doesNotContain(new Resource.Topic("secret"));
     }
 
     @Test

@@ -96,6 +96,33 @@ public final class GroupOffsetService {
                                         caller));
     }
 
+    /// Checks the id and epoch with which a consumer protocol member fetches offsets (KIP-848).
+    /// After a rebalance all members do so, and share one snapshot, which must not be copied.
+    ///
+    /// @return `UNKNOWN_MEMBER` or `FENCED_EPOCH`; empty if both are current, or if the group uses
+    ///   another protocol
+    public CompletableFuture<Optional<GroupError>> checkMember(
+            String group, @Nullable String memberId, int epoch, RequestContext caller) {
+        return router.authorize(caller, Operation.DESCRIBE, group)
+                .thenCompose(_ -> router.snapshot(group))
+                .thenApply(found -> memberError(found, memberId, epoch));
+    }
+
+    private static Optional<GroupError> memberError(
+            GroupSnapshot group, @Nullable String memberId, int epoch) {
+        if (!group.isConsumerProtocol()) {
+            return Optional.empty();
+        }
+        for (var member : group.members()) {
+            if (member.state().memberId().equals(memberId)) {
+                return member.state().epoch() == epoch
+                        ? Optional.empty()
+                        : Optional.of(GroupError.FENCED_EPOCH);
+            }
+        }
+        return Optional.of(GroupError.UNKNOWN_MEMBER);
+    }
+
     private List<TopicOffsets> select(
             SortedMap<TopicIdPartition, CommittedOffset> all,
             @Nullable List<RequestedTopic> topics,

@@ -5,7 +5,7 @@ import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.group.GroupOffsetService.TopicOffsets;
 import dev.weir.broker.group.GroupService;
 import dev.weir.broker.group.core.CommittedOffset;
-import dev.weir.broker.group.core.GroupSnapshot;
+import dev.weir.broker.group.core.GroupError;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaErrors;
@@ -64,25 +64,20 @@ record OffsetFetchHandler(GroupService groups) implements KafkaApiHandler<Offset
             return CompletableFuture.completedFuture(Errors.NONE);
         }
         // If the group cannot be described, the offset fetch that follows reports any error.
-        return groups.describeLocal(requested.groupId(), call.caller())
-                .thenApply(found -> checkMember(requested, found.group()))
+        return groups.offsets()
+                .checkMember(
+                        requested.groupId(),
+                        requested.memberId(),
+                        requested.memberEpoch(),
+                        call.caller())
+                .thenApply(error -> error.map(OffsetFetchHandler::memberCode).orElse(Errors.NONE))
                 .exceptionally(_ -> Errors.NONE);
     }
 
-    private static Errors checkMember(OffsetFetchRequestGroup requested, GroupSnapshot group) {
-        if (!group.isConsumerProtocol()) {
-            return Errors.NONE;
-        }
-        return group.members().stream()
-                .map(GroupSnapshot.Member::state)
-                .filter(member -> member.memberId().equals(requested.memberId()))
-                .findFirst()
-                .map(
-                        member ->
-                                member.epoch() == requested.memberEpoch()
-                                        ? Errors.NONE
-                                        : Errors.STALE_MEMBER_EPOCH)
-                .orElse(Errors.UNKNOWN_MEMBER_ID);
+    private static Errors memberCode(GroupError error) {
+        return error == GroupError.FENCED_EPOCH
+                ? Errors.STALE_MEMBER_EPOCH
+                : Errors.UNKNOWN_MEMBER_ID;
     }
 
     private CompletableFuture<OffsetFetchResponseGroup> fetch(
