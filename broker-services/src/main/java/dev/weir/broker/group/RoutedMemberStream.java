@@ -12,6 +12,7 @@ import dev.weir.broker.group.core.MemberClientInfo;
 import dev.weir.broker.group.wire.RemoteGroupClient;
 import dev.weir.broker.routing.LeaderErrors;
 import dev.weir.broker.routing.Route;
+import dev.weir.broker.routing.RouteTarget;
 import dev.weir.broker.routing.core.LeaderRetryPolicy;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 
 /// Authorizes a member's stream and connects it to the group's coordinator, on this node or
 /// another.
@@ -157,43 +159,29 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
 
     /// Finds the group's partition of the offsets topic, which is created for the first group.
     private void findTarget(String group, long deadlineMs) {
-        var _ =
-                router.target(group)
-                        .whenComplete(
-                                (target, failure) ->
-                                        run(
-                                                () -> {
-                                                    if (failure == null) {
-                                                        route =
-                                                                router.leaders()
-                                                                        .route(
-                                                                                caller,
-                                                                                target,
-                                                                                executor::run,
-                                                                                this);
-                                                        route.start();
-                                                        return;
-                                                    }
-                                                    var error =
-                                                            Failures.toError(
-                                                                    "the search for a group"
-                                                                            + " coordinator",
-                                                                    failure);
-                                                    var scheduler = router.leaders().scheduler();
-                                                    if (!LeaderErrors.isLeadershipError(
-                                                                    error.reason())
-                                                            || scheduler.nowMs() >= deadlineMs) {
-                                                        throw new ApiException(error);
-                                                    }
-                                                    scheduler.schedule(
-                                                            CREATION_BACKOFF_MS,
-                                                            () ->
-                                                                    run(
-                                                                            () ->
-                                                                                    findTarget(
-                                                                                            group,
-                                                                                            deadlineMs)));
-                                                }));
+        BiConsumer<RouteTarget, Throwable> onResult =
+                (target, failure) -> {
+                    if (failure == null) {
+                        run(() -> startRoute(target));
+                    } else {
+                        run(() -> retryFindTarget(group, deadlineMs, failure));
+                    }
+                };
+        var _ = router.target(group).whenComplete(onResult);
+    }
+
+    private void startRoute(RouteTarget target) {
+        route = router.leaders().route(caller, target, executor::run, this);
+        route.start();
+    }
+
+    private void retryFindTarget(String group, long deadlineMs, Throwable failure) {
+        var error = Failures.toError("the search for a group coordinator", failure);
+        var scheduler = router.leaders().scheduler();
+        if (!LeaderErrors.isLeadershipError(error.reason()) || scheduler.nowMs() >= deadlineMs) {
+            throw new ApiException(error);
+        }
+        scheduler.schedule(CREATION_BACKOFF_MS, () -> run(() -> findTarget(group, deadlineMs)));
     }
 
     @Override

@@ -39,8 +39,8 @@ final class CoordinatorResult implements CoordinatorShard.Result<GroupEffect, Gr
         contents.apply(record);
         if (record instanceof GroupStateRecord.GroupEmptied) {
             // Before the removal of the last member. If only that survived a failover, the
-            // retention of
-            // the offsets would count from their last commit, and they could expire at once.
+            // retention of the offsets would count from their last commit, and they could expire at
+            // once.
             records.putFirst(record.key(), record);
         } else {
             records.putLast(record.key(), record);
