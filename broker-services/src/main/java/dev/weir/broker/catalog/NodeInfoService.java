@@ -24,10 +24,11 @@ public record NodeInfoService(ServerIdentity self, MetadataReadService metadata,
     ///
     /// @param timeMs its wall clock, in epoch milliseconds
     /// @param atMs the estimated time at which it read that clock, on this node's monotonic clock
-    public record Info(String version, String commit, String clockWarning, long timeMs, long atMs) {
+    public record NodeInfo(
+            String version, String commit, String clockWarning, long timeMs, long atMs) {
 
         /// Returns how far this node's wall clock is ahead of the other's.
-        public long clockAheadMs(Info other) {
+        public long clockAheadMs(NodeInfo other) {
             return (timeMs - atMs) - (other.timeMs - other.atMs);
         }
     }
@@ -36,7 +37,7 @@ public record NodeInfoService(ServerIdentity self, MetadataReadService metadata,
     @FunctionalInterface
     public interface Peers {
         /// Completes with an empty result if the node does not respond in time.
-        CompletableFuture<Optional<Info>> query(int nodeId, RequestContext caller);
+        CompletableFuture<Optional<NodeInfo>> query(int nodeId, RequestContext caller);
     }
 
     /// Starts the periodic clock comparison, which runs until the timers are closed.
@@ -52,11 +53,11 @@ public record NodeInfoService(ServerIdentity self, MetadataReadService metadata,
     /// Describes this node and all unfenced ones. Requires `DESCRIBE` on the cluster.
     ///
     /// @return the information by node id, omitting nodes that did not respond in time
-    public CompletableFuture<Map<Integer, Info>> describe(RequestContext caller) {
-        var infos = new ConcurrentHashMap<Integer, Info>();
+    public CompletableFuture<Map<Integer, NodeInfo>> describe(RequestContext caller) {
+        var infos = new ConcurrentHashMap<Integer, NodeInfo>();
         infos.put(
                 self.nodeId(),
-                new Info(
+                new NodeInfo(
                         self.version(),
                         self.commit(),
                         self.clockWarning(),
@@ -71,7 +72,7 @@ public record NodeInfoService(ServerIdentity self, MetadataReadService metadata,
     }
 
     private CompletableFuture<?> query(
-            int nodeId, RequestContext caller, Map<Integer, Info> infos) {
+            int nodeId, RequestContext caller, Map<Integer, NodeInfo> infos) {
         return peers.query(nodeId, caller)
                 .thenAccept(
                         response -> {

@@ -209,7 +209,8 @@ public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServi
     }
 
     private DescribeClusterResponse withInfo(
-            DescribeClusterResponse.Builder response, Map<Integer, NodeInfoService.Info> infos) {
+            DescribeClusterResponse.Builder response,
+            Map<Integer, NodeInfoService.NodeInfo> infos) {
         var local = Objects.requireNonNull(infos.get(nodes.self().nodeId()));
         for (var broker : response.getBrokersBuilderList()) {
             var info = infos.get(broker.getNodeId());

@@ -33,7 +33,7 @@ public record MetadataPeers(PeerClient peers) {
     private static final long TIMEOUT_MS = 2_000;
 
     /// Requests a node's build and clock state.
-    public CompletableFuture<Optional<NodeInfoService.Info>> info(
+    public CompletableFuture<Optional<NodeInfoService.NodeInfo>> info(
             int nodeId, RequestContext caller) {
         long sentMs = StreamTimer.nowMs();
         // The peer reads its clock between the request and the response; assume the midpoint.
@@ -43,7 +43,7 @@ public record MetadataPeers(PeerClient peers) {
                 MetadataServiceGrpc.getGetServerInfoMethod(),
                 GetServerInfoRequest.getDefaultInstance(),
                 info ->
-                        new NodeInfoService.Info(
+                        new NodeInfoService.NodeInfo(
                                 info.getVersion(),
                                 info.getCommit(),
                                 info.getClockWarning(),

@@ -106,7 +106,7 @@ class HealthVisibilityTest {
     void divergedMetadataDoesNotListHiddenTopics() {
         var message =
                 "the logs have diverged. Topics only on node 1: a, t and 2 more. Topics only on"
-                    + " node 2: none";
+                        + " node 2: none";
         cluster.node(1)
                 .problems
                 .add(

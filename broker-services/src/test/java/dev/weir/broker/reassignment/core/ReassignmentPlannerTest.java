@@ -450,6 +450,6 @@ class ReassignmentPlannerTest {
         assertThat(plan.warnings())
                 .containsExactly(
                         "several replicas of t-0 (and 2 hidden partitions) will be in the same"
-                            + " rack");
+                                + " rack");
     }
 }
