@@ -81,10 +81,12 @@ record ProduceRelay(Relay<ProduceRequestData, ProduceResponseData> relay)
         return reply;
     }
 
-    private static Reply<ProduceResponseData> errors(ProduceRequestData part, Throwable failure) {
+    /// Returns the response to a part that its node did not respond to.
+    static Reply<ProduceResponseData> errors(ProduceRequestData part, Throwable failure) {
         boolean isUnsent =
                 failure instanceof ApiException e && e.error().reason() == ErrorReason.NO_LEADER;
-        var error = isUnsent ? Errors.NOT_LEADER_OR_FOLLOWER : Errors.NETWORK_EXCEPTION;
+        // Not NETWORK_EXCEPTION, which librdkafka does not retry.
+        var error = isUnsent ? Errors.NOT_LEADER_OR_FOLLOWER : Errors.REQUEST_TIMED_OUT;
         var response = new ProduceResponseData();
         for (var topic : part.topicData()) {
             var results = new TopicProduceResponse().setName(topic.name());
