@@ -44,46 +44,18 @@ import org.jspecify.annotations.Nullable;
 
 /// Creates the Kafka protocol adapter for a listener, with a handler for each supported Kafka API
 /// that calls the node's services.
-final class KafkaAdapterFactory {
-
-    private final ServiceWiring.Dependencies dependencies;
-
-    private final ProduceService produceService;
-    private final ProducerIdService producerIds;
-    private final FetchService fetch;
-    private final AdminServices admin;
-    private final MetadataReadService metadata;
-    private final ReplicaDiskUsageService usages;
-    private final ReassignmentService reassignments;
-    private final QuorumProgressService quorum;
-    private final StreamTimer timers;
-    private final GroupService groups;
-
-    KafkaAdapterFactory(
-            ServiceWiring.Dependencies dependencies,
-            ProduceService produceService,
-            ProducerIdService producerIds,
-            FetchService fetch,
-            AdminServices admin,
-            ReassignmentService reassignments,
-            MetadataReadService metadata,
-            ReplicaDiskUsageService usages,
-            QuorumProgressService quorum,
-            GroupService groups,
-            StreamTimer timers) {
-        this.groups = groups;
-        this.dependencies = dependencies;
-
-        this.produceService = produceService;
-        this.producerIds = producerIds;
-        this.fetch = fetch;
-        this.admin = admin;
-        this.reassignments = reassignments;
-        this.metadata = metadata;
-        this.usages = usages;
-        this.quorum = quorum;
-        this.timers = timers;
-    }
+record KafkaAdapterFactory(
+        ServiceWiring.Dependencies dependencies,
+        ProduceService produceService,
+        ProducerIdService producerIds,
+        FetchService fetch,
+        AdminServices admin,
+        ReassignmentService reassignments,
+        MetadataReadService metadata,
+        ReplicaDiskUsageService usages,
+        QuorumProgressService quorum,
+        GroupService groups,
+        StreamTimer timers) {
 
     /// Creates an adapter for the client listener, or for the internal listener, which serves nodes
     /// that act as Kafka gateways.

@@ -6,10 +6,8 @@ import dev.weir.broker.limits.ParsedRequestLimits;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.kafka.KafkaApi;
 import dev.weir.kafka.KafkaFrameCodec;
-import dev.weir.mailbox.SerialExecutor;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.EventLoop;
 
 import org.apache.kafka.common.message.ProduceResponseData;
@@ -38,44 +36,6 @@ final class InFlightRequest implements KafkaCall {
     /// The size of the API key, the version and the correlation id.
     static final int MIN_HEADER_BYTES = 8;
 
-    /// The operations that a request needs from its connection.
-    interface Host {
-
-        RequestContext caller();
-
-        /// Makes later requests run as the client that a gateway has named.
-        void setCaller(RequestContext caller);
-
-        KafkaListenerContext context();
-
-        /// Returns the executor that runs expensive work in request order.
-        SerialExecutor orderedExecutor();
-
-        ChannelHandlerContext handlerContext();
-
-        /// Runs `task` on the event loop.
-        void execute(Runnable task);
-
-        /// Returns the connection's attribute of the given type, creating it on first use. Event
-        /// loop only.
-        <T extends AutoCloseable> T connectionAttribute(Class<T> type, Supplier<T> factory);
-
-        /// Returns whether the connection is closed. Event loop only.
-        boolean isEnded();
-
-        /// Queues the response to `call` for sending. Event loop only.
-        void onResponse(InFlightRequest call, EncodedResponse response);
-
-        /// Closes the connection after its pending responses. Event loop only.
-        ///
-        /// @param cause the metric label
-        /// @param reason the text for the log
-        void disconnect(String cause, String reason);
-
-        /// Closes the connection at once and drops unsent responses. Thread-safe.
-        void closeSlowConsumer();
-    }
-
     /// A serialized response.
     ///
     /// @param parts the bytes to send; empty if the request gets no response
@@ -85,7 +45,7 @@ final class InFlightRequest implements KafkaCall {
         private static final EncodedResponse NONE = new EncodedResponse(List.of(), () -> {});
     }
 
-    private final Host host;
+    private final KafkaConnection host;
     private final KafkaHandlerRegistry.Registration<?> registration;
     private final RequestHeaderData header;
     private final int sizeBytes;
@@ -106,7 +66,7 @@ final class InFlightRequest implements KafkaCall {
     private ResponseQueue.@Nullable Slot slot;
 
     private InFlightRequest(
-            Host host,
+            KafkaConnection host,
             KafkaHandlerRegistry.Registration<?> registration,
             RequestHeaderData header,
             BoundedRequestReader body,
@@ -126,7 +86,8 @@ final class InFlightRequest implements KafkaCall {
     /// Parses the header of a request.
     ///
     /// @throws RuntimeException if it is malformed, or the API or version is not supported
-    static InFlightRequest read(RequestFrame frame, KafkaHandlerRegistry handlers, Host host) {
+    static InFlightRequest read(
+            RequestFrame frame, KafkaHandlerRegistry handlers, KafkaConnection host) {
         var bytes = frame.buffer();
         short key = bytes.getShort(0);
         short version = bytes.getShort(2);

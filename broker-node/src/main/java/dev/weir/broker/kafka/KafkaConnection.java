@@ -39,8 +39,7 @@ import java.util.function.Supplier;
 /// responses.
 ///
 /// Not thread-safe: its state is confined to the connection's event loop.
-final class KafkaConnection extends ChannelDuplexHandler
-        implements OpenStreamRegistry.Stream, InFlightRequest.Host {
+final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRegistry.Stream {
 
     private static final Logger LOG = LoggerFactory.getLogger(KafkaConnection.class);
 
@@ -238,9 +237,11 @@ final class KafkaConnection extends ChannelDuplexHandler
         }
     }
 
-    /// Closes the connection after the pending responses.
-    @Override
-    public void disconnect(String cause, String reason) {
+    /// Closes the connection after its pending responses. Event loop only.
+    ///
+    /// @param cause the metric label
+    /// @param reason the text for the log
+    void disconnect(String cause, String reason) {
         if (!isStopping) {
             context.metrics().kafkaClosed(cause);
         }
@@ -251,8 +252,8 @@ final class KafkaConnection extends ChannelDuplexHandler
         stopNow();
     }
 
-    @Override
-    public void closeSlowConsumer() {
+    /// Closes the connection at once and drops unsent responses. Thread-safe.
+    void closeSlowConsumer() {
         LOG.atWarn()
                 .addKeyValue("client", caller.address())
                 .log(
@@ -340,33 +341,30 @@ final class KafkaConnection extends ChannelDuplexHandler
         }
     }
 
-    @Override
-    public RequestContext caller() {
+    RequestContext caller() {
         return caller;
     }
 
-    @Override
-    public void setCaller(RequestContext client) {
+    /// Makes later requests run as the client that a gateway has named.
+    void setCaller(RequestContext client) {
         caller = client;
     }
 
-    @Override
-    public KafkaListenerContext context() {
+    KafkaListenerContext context() {
         return context;
     }
 
-    @Override
-    public SerialExecutor orderedExecutor() {
+    /// Returns the executor that runs expensive work in request order.
+    SerialExecutor orderedExecutor() {
         return orderedExecutor;
     }
 
-    @Override
-    public ChannelHandlerContext handlerContext() {
+    ChannelHandlerContext handlerContext() {
         return Objects.requireNonNull(handlerContext);
     }
 
-    @Override
-    public void execute(Runnable task) {
+    /// Runs `task` on the event loop.
+    void execute(Runnable task) {
         if (handlerContext().executor().inEventLoop()) {
             task.run();
         } else {
@@ -374,18 +372,19 @@ final class KafkaConnection extends ChannelDuplexHandler
         }
     }
 
-    @Override
-    public boolean isEnded() {
+    /// Returns whether the connection is closed. Event loop only.
+    boolean isEnded() {
         return !isOpen;
     }
 
-    @Override
-    public <T extends AutoCloseable> T connectionAttribute(Class<T> type, Supplier<T> factory) {
+    /// Returns the connection's attribute of the given type, creating it on first use. Event loop
+    /// only.
+    <T extends AutoCloseable> T connectionAttribute(Class<T> type, Supplier<T> factory) {
         return attributes.getOrCreate(type, factory);
     }
 
-    @Override
-    public void onResponse(InFlightRequest call, InFlightRequest.EncodedResponse response) {
+    /// Queues the response to `call` for sending. Event loop only.
+    void onResponse(InFlightRequest call, InFlightRequest.EncodedResponse response) {
         if (inFlight.remove(call)) {
             inFlightBytes -= call.sizeBytes();
         }

@@ -24,7 +24,7 @@ final class RequestFrameReader {
     private static final int MAX_SMALL_BYTES = 4 << 10;
 
     private final KafkaListenerContext context;
-    private final InFlightRequest.Host host;
+    private final KafkaConnection host;
     private final Runnable onAdmitted;
 
     /// The length, followed by the API key.
@@ -39,8 +39,7 @@ final class RequestFrameReader {
     /// Creates a reader.
     ///
     /// @param onAdmitted run when a request that had to wait for memory can be read
-    RequestFrameReader(
-            KafkaListenerContext context, InFlightRequest.Host host, Runnable onAdmitted) {
+    RequestFrameReader(KafkaListenerContext context, KafkaConnection host, Runnable onAdmitted) {
         this.context = context;
         this.host = host;
         this.onAdmitted = onAdmitted;

@@ -21,13 +21,13 @@ final class ResponseMemoryTracker {
 
     private static final Logger LOG = LoggerFactory.getLogger(ResponseMemoryTracker.class);
 
-    private final InFlightRequest.Host host;
+    private final KafkaConnection host;
     private final KafkaApi api;
     private final ResponseMemoryLimiter.@Nullable Lease lease;
     private final AtomicBoolean isClosed = new AtomicBoolean();
     private volatile boolean isRejected;
 
-    ResponseMemoryTracker(InFlightRequest.Host host, KafkaApi api) {
+    ResponseMemoryTracker(KafkaConnection host, KafkaApi api) {
         this.host = host;
         this.api = api;
         boolean isCounted = api != KafkaApi.PRODUCE && api != KafkaApi.FETCH;
