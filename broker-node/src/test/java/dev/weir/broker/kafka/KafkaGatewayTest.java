@@ -40,6 +40,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -353,6 +354,7 @@ class KafkaGatewayTest {
     }
 
     @Test
+    @Tag("long")
     void describedMembersHaveTheClientsOwnIdAndHost() throws Exception {
         var names = IntStream.range(0, 8).mapToObj(n -> "described-" + n).toList();
         awaitCoordinators(names);
@@ -402,6 +404,7 @@ class KafkaGatewayTest {
     }
 
     @Test
+    @Tag("long")
     void batchesWithAcksZeroAreStoredAfterTheClientDisconnects() throws IOException {
         var request = createTopic("unacknowledged", 0);
 
@@ -413,6 +416,7 @@ class KafkaGatewayTest {
     }
 
     @Test
+    @Tag("long")
     void errorsOfLeadersNameNoOtherBroker() throws Exception {
         var partition = new TopicPartition("hinted", 0);
         var request = RecordRequestFactory.fetch("", 0, 0);
