@@ -54,14 +54,16 @@ public record GroupDetails(
     /// @param owner the id of the member that owns the partition; empty if there is none
     /// @param committedOffset empty if no offset was committed
     /// @param metadata the application's metadata for the committed offset
-    /// @param bounds the partition's log bounds; empty if its leader did not report them
+    /// @param highWatermark empty if the partition's leader did not report it
+    /// @param lag see [LogBounds#lag]; empty without a committed offset or a high watermark
     public record PartitionProgress(
             String topic,
             int partition,
             String owner,
             OptionalLong committedOffset,
             String metadata,
-            Optional<LogBounds> bounds) {
+            OptionalLong highWatermark,
+            OptionalLong lag) {
 
         /// Returns the partition's id, or empty if its topic was deleted.
         Optional<TopicIdPartition> id(ClusterImage image) {
@@ -70,14 +72,21 @@ public record GroupDetails(
                     .map(found -> new TopicIdPartition(found.topicId(), partition));
         }
 
-        private PartitionProgress withBounds(@Nullable LogBounds knownBounds) {
+        /// Returns a copy with the high watermark and the lag, unless `bounds` is null.
+        public PartitionProgress withBounds(@Nullable LogBounds bounds) {
+            if (bounds == null) {
+                return this;
+            }
             return new PartitionProgress(
                     topic,
                     partition,
                     owner,
                     committedOffset,
                     metadata,
-                    Optional.ofNullable(knownBounds));
+                    OptionalLong.of(bounds.highWatermark()),
+                    committedOffset.isPresent()
+                            ? OptionalLong.of(bounds.lag(committedOffset.getAsLong()))
+                            : OptionalLong.empty());
         }
     }
 
@@ -134,10 +143,11 @@ public record GroupDetails(
                 owner,
                 committed == null ? OptionalLong.empty() : OptionalLong.of(committed.offset()),
                 committed == null ? "" : committed.metadata(),
-                Optional.empty());
+                OptionalLong.empty(),
+                OptionalLong.empty());
     }
 
-    /// Returns a copy with the partitions' log bounds filled in.
+    /// Returns a copy with the partitions' high watermarks and lags filled in.
     ///
     /// @param image resolves topic names to ids
     /// @param bounds the bounds that the leaders reported; partitions may be missing

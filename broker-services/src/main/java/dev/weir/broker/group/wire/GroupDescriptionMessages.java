@@ -16,7 +16,6 @@ import dev.weir.broker.group.core.AssignmentStrategy;
 import dev.weir.broker.group.core.GroupSubscription;
 import dev.weir.broker.group.core.GroupSummary;
 
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeSet;
 
@@ -81,8 +80,6 @@ public final class GroupDescriptionMessages {
                 .build();
     }
 
-    /// Converts a remote coordinator's response. The result has no log bounds, which come from the
-    /// partition leaders.
     public static GroupDetails fromMessage(DescribeGroupResponse group) {
         return new GroupDetails(
                 group.getGroup(),
@@ -149,13 +146,8 @@ public final class GroupDescriptionMessages {
                         .setOwner(progress.owner())
                         .setMetadata(progress.metadata());
         progress.committedOffset().ifPresent(partition::setCommittedOffset);
-        progress.bounds()
-                .ifPresent(
-                        bounds -> {
-                            partition.setHighWatermark(bounds.highWatermark());
-                            progress.committedOffset()
-                                    .ifPresent(offset -> partition.setLag(bounds.lag(offset)));
-                        });
+        progress.highWatermark().ifPresent(partition::setHighWatermark);
+        progress.lag().ifPresent(partition::setLag);
         return partition.build();
     }
 
@@ -164,10 +156,13 @@ public final class GroupDescriptionMessages {
                 partition.getTopic(),
                 partition.getPartition(),
                 partition.getOwner(),
-                partition.hasCommittedOffset()
-                        ? OptionalLong.of(partition.getCommittedOffset())
-                        : OptionalLong.empty(),
+                optional(partition.hasCommittedOffset(), partition.getCommittedOffset()),
                 partition.getMetadata(),
-                Optional.empty());
+                optional(partition.hasHighWatermark(), partition.getHighWatermark()),
+                optional(partition.hasLag(), partition.getLag()));
+    }
+
+    private static OptionalLong optional(boolean isPresent, long value) {
+        return isPresent ? OptionalLong.of(value) : OptionalLong.empty();
     }
 }

@@ -17,7 +17,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeSet;
 
@@ -28,7 +27,7 @@ class GroupDescriptionMessagesTest {
     @EnumSource
     void summaryAndDescriptionRoundTrip(GroupSummary.State state) {
         var summary = new GroupSummary("g", state, 2, true);
-        var description = description(state, Optional.empty());
+        var description = description(state, new LogBounds(10, 50));
 
         assertThat(GroupDescriptionMessages.fromMessage(GroupDescriptionMessages.listing(summary)))
                 .isEqualTo(summary);
@@ -40,7 +39,7 @@ class GroupDescriptionMessagesTest {
 
     @Test
     void lagIsAbsentWithoutACommittedOffset() {
-        var bounds = Optional.of(new LogBounds(10, 50));
+        var bounds = new LogBounds(10, 50);
 
         var group =
                 GroupDescriptionMessages.toResponse(description(GroupSummary.State.STABLE, bounds));
@@ -50,7 +49,8 @@ class GroupDescriptionMessagesTest {
         assertThat(group.getPartitions(1).getHighWatermark()).isEqualTo(50);
     }
 
-    private static GroupDetails description(GroupSummary.State state, Optional<LogBounds> bounds) {
+    private static GroupDetails description(GroupSummary.State state, LogBounds bounds) {
+        var none = OptionalLong.empty();
         var topics = new TreeSet<>(List.of("a", "b"));
         var subscription = new GroupSubscription(topics, "c.*", AssignmentStrategy.RANGE, "rack-1");
         return new GroupDetails(
@@ -62,8 +62,9 @@ class GroupDescriptionMessagesTest {
                         new Member(
                                 "m", "instance", "client", 4, true, true, subscription, "/host")),
                 List.of(
-                        new PartitionProgress("a", 0, "m", OptionalLong.of(42), "words", bounds),
-                        new PartitionProgress("a", 1, "", OptionalLong.empty(), "", bounds)),
+                        new PartitionProgress("a", 0, "m", OptionalLong.of(42), "words", none, none)
+                                .withBounds(bounds),
+                        new PartitionProgress("a", 1, "", none, "", none, none).withBounds(bounds)),
                 new GroupProtocolInfo(true, "consumer", "range"));
     }
 }
