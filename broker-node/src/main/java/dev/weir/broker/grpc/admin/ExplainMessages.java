@@ -2,7 +2,6 @@
 package dev.weir.broker.grpc.admin;
 
 import dev.weir.api.v1.ClusterNotice;
-import dev.weir.api.v1.Compression;
 import dev.weir.api.v1.ExplainClusterResponse;
 import dev.weir.api.v1.ExplainGroupResponse;
 import dev.weir.api.v1.ExplainPartitionResponse;
@@ -190,7 +189,7 @@ final class ExplainMessages {
                         .setLastOffset(batch.lastOffset())
                         .setRecordCount(batch.recordCount())
                         .setSizeBytes(batch.sizeBytes())
-                        .setCompression(Compression.forNumber(batch.compressionId()))
+                        .setCompressionValue(batch.compressionId())
                         .setLeaderEpoch(batch.leaderEpoch())
                         .setMaxTimestampMs(batch.maxTimestampMs())
                         .setTransactional(batch.isTransactional());
