@@ -46,8 +46,10 @@ class LostConnectionTest {
         appender.start();
         logger.addAppender(appender);
         logger.setLevel(ch.qos.logback.classic.Level.INFO);
+        // A pattern, because the new node has no topics and would reject a name.
+        var config = ConsumerConfig.builder("g").topicPattern("t").build();
         try (var client = WeirClient.connect(address);
-                var consumer = client.consumer(ConsumerConfig.of("g", "t"))) {
+                var consumer = client.consumer(config)) {
             pollUntil(consumer, lines, 1);
             assertThat(lines.getFirst())
                     .startsWith("WARN Cannot reach any node at " + address)
