@@ -103,6 +103,22 @@ class KafkaAdminBoundariesTest {
     }
 
     @Test
+    void emptyReassignmentRequestGetsKafkasDefaultResponse() {
+        var request =
+                new AlterPartitionReassignmentsRequestData().setAllowReplicationFactorChange(false);
+
+        var response =
+                client.call(
+                        KafkaApi.ALTER_PARTITION_REASSIGNMENTS,
+                        1,
+                        request,
+                        new AlterPartitionReassignmentsResponseData());
+
+        assertThat(response.errorCode()).isZero();
+        assertThat(response.allowReplicationFactorChange()).isTrue();
+    }
+
+    @Test
     void electLeadersWithAnEmptyListElectsNothing() {
         var response = elect(1, new ElectLeadersRequestData());
 

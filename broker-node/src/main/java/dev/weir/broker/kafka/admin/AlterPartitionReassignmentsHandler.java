@@ -92,10 +92,11 @@ record AlterPartitionReassignmentsHandler(ReassignmentService reassignments, Kaf
     private static AlterPartitionReassignmentsResponseData response(
             AlterPartitionReassignmentsRequestData request,
             Function<RequestedPartition, Optional<KafkaAdminError>> errors) {
-        var response =
-                new AlterPartitionReassignmentsResponseData()
-                        .setErrorMessage(null)
-                        .setAllowReplicationFactorChange(request.allowReplicationFactorChange());
+        var response = new AlterPartitionReassignmentsResponseData().setErrorMessage(null);
+        // Kafka does not repeat the flag of an empty request.
+        if (!request.topics().isEmpty()) {
+            response.setAllowReplicationFactorChange(request.allowReplicationFactorChange());
+        }
         for (var topic : request.topics()) {
             var results = new ReassignableTopicResponse().setName(topic.name());
             for (var partition : topic.partitions()) {
