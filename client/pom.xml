@@ -36,6 +36,10 @@
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-util</artifactId>
+    </dependency>
     <!-- Needed only for a type in the signature of a protocol negotiator; see LargeHttp2Frames. -->
     <dependency>
       <groupId>io.grpc</groupId>

@@ -12,7 +12,7 @@ module=$2
 target=$module/target
 options=$module/src/main/resources/dev/weir/cli
 timestamp='2026-01-01T00:00:00Z'
-modules=java.base,java.logging,java.management,java.naming,java.xml,java.security.jgss
+modules=java.base,java.logging,java.management,java.naming,java.xml,java.security.jgss,java.security.sasl
 modules=$modules,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.net,jdk.unsupported
 # For Kerberos in 'weir migrate'.
 modules=$modules,jdk.security.auth,jdk.security.jgss

@@ -38,8 +38,10 @@ import dev.weir.broker.problem.NodeProblemRegistry;
 import dev.weir.broker.problem.RejectedRegistrationReporter;
 import dev.weir.broker.replication.DeferredReplicaLinks;
 import dev.weir.broker.replication.ReplicationTransport;
+import dev.weir.broker.security.AuditLog;
 import dev.weir.broker.security.Authenticator;
 import dev.weir.broker.security.Authorizer;
+import dev.weir.broker.tls.NodeTls;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.timing.PauseDetector;
@@ -96,6 +98,11 @@ public final class BrokerNode implements AutoCloseable {
     private final HaltCallback halt;
     private final Authenticator authenticator;
     private final Authorizer authorizer;
+
+    /// The node's certificates; null without `tls.dir`.
+    private final @Nullable NodeTls tls;
+
+    private final AuditLog audit = AuditLog.NONE;
     private final NodeReadiness state = new NodeReadiness();
     private final NodeMetrics metrics = new NodeMetrics();
     private final AppliedOffsetTracker assignedOffset = new AppliedOffsetTracker();
@@ -120,6 +127,7 @@ public final class BrokerNode implements AutoCloseable {
         this.authorizer = authorizer;
         this.config = config;
         this.halt = halt;
+        this.tls = config.find(BrokerConfigKey.TLS_DIR) == null ? null : NodeTls.load(config);
         this.budgets = ServiceWiring.Budgets.of(MemoryLimits.of(config));
     }
 

@@ -97,11 +97,11 @@ final class ServerCommand implements Callable<Integer> {
         var preloading = RuntimePreloader.start(config);
         var logger = LoggerFactory.getLogger(ServerCommand.class);
         config.warnings().forEach(logger::warn);
-        for (var listener : config.insecureListeners()) {
+        for (var listener : config.exposedListeners()) {
             logger.warn(
-                    "{} is not a loopback address and has neither TLS nor authentication; any"
-                            + " client that can reach it has full access",
-                    listener);
+                    "{} is not a loopback address and accepts connections without TLS, because of"
+                        + " insecure.listeners",
+                    config.describe(listener));
         }
         var node = BrokerNode.launch(config);
         Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node, logger), "stop"));

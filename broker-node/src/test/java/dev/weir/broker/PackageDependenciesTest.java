@@ -44,6 +44,7 @@ class PackageDependenciesTest {
                     // Packages that all services use.
                     "error: config",
                     "security: error",
+                    "tls: config error metrics problem security",
                     "limits: error metrics security",
                     "metadata:",
                     // Inter-node communication, which uses gRPC regardless of the client's

@@ -67,8 +67,9 @@ public final class KafkaErrors {
             case GROUP_FULL -> Errors.GROUP_MAX_SIZE_REACHED;
             case GROUP_NOT_EMPTY -> Errors.NON_EMPTY_GROUP;
             case NO_CONTROLLER -> Errors.NOT_CONTROLLER;
-            case UNAUTHENTICATED -> Errors.SASL_AUTHENTICATION_FAILED;
+            case UNAUTHENTICATED, CREDENTIALS_EXPIRED -> Errors.SASL_AUTHENTICATION_FAILED;
             case ACL_DENIED -> Errors.TOPIC_AUTHORIZATION_FAILED;
+            case QUOTA_EXCEEDED -> Errors.THROTTLING_QUOTA_EXCEEDED;
             case NODE_NOT_READY, NODE_STOPPING, IDLE_STREAM -> Errors.BROKER_NOT_AVAILABLE;
             case UNSUPPORTED -> Errors.UNSUPPORTED_VERSION;
             // Internal errors, and errors that only gRPC calls can cause.

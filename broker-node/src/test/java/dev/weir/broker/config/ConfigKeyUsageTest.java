@@ -51,7 +51,7 @@ class ConfigKeyUsageTest {
         if (isOutside(read.getOriginOwner())) {
             return true;
         }
-        return !read.getOrigin().getName().equals("insecureListeners")
+        return !read.getOrigin().getName().equals("exposedListeners")
                 && callersOf(read).stream().anyMatch(ConfigKeyUsageTest::isOutside);
     }
 

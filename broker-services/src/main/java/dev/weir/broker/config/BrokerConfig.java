@@ -194,23 +194,28 @@ public final class BrokerConfig {
         return threads > 0 ? threads : Runtime.getRuntime().availableProcessors();
     }
 
-    /// Returns the listeners that are not bound to loopback, each as `KEY=ADDRESS`. The node warns
-    /// about them, because there is no TLS.
-    public List<String> insecureListeners() {
-        var found = new ArrayList<String>();
-        for (var key :
-                List.of(
-                        BrokerConfigKey.LISTEN_ADDRESS,
-                        BrokerConfigKey.INTERNAL_LISTEN_ADDRESS,
-                        BrokerConfigKey.QUORUM_LISTEN_ADDRESS,
-                        BrokerConfigKey.METRICS_ADDRESS,
-                        BrokerConfigKey.CONSOLE_ADDRESS)) {
-            var address = find(key);
-            if (address != null && !address.isLoopback()) {
-                found.add(key.name() + "=" + address);
+    /// Returns whether the listener accepts connections without TLS: `tls.dir` is not set, or
+    /// `insecure.listeners` names it.
+    public boolean isOpen(Listener listener) {
+        return find(BrokerConfigKey.TLS_DIR) == null
+                || get(BrokerConfigKey.INSECURE_LISTENERS).contains(listener);
+    }
+
+    /// Returns the open listeners that are not bound to loopback. The node warns about them.
+    public List<Listener> exposedListeners() {
+        var found = new ArrayList<Listener>();
+        for (var listener : Listener.values()) {
+            var address = find(listener.addressKey());
+            if (address != null && !address.isLoopback() && isOpen(listener)) {
+                found.add(listener);
             }
         }
         return List.copyOf(found);
+    }
+
+    /// Returns the listener's address as `KEY=ADDRESS`, for messages.
+    public String describe(Listener listener) {
+        return listener.addressKey().name() + "=" + find(listener.addressKey());
     }
 
     /// Returns the validated values of the dynamic keys in the file, by name. They have the lowest
@@ -361,13 +366,24 @@ public final class BrokerConfig {
                     "%s: unknown key %s: %s".formatted(at(entry), TextEscaper.quote(name), remedy));
         }
 
-        private void validateCombination(BrokerConfig config) {
-            var insecure = config.insecureListeners();
-            if (!insecure.isEmpty() && !config.get(BrokerConfigKey.INSECURE_LISTENERS)) {
-                throw problem(
-                        "%s is not a loopback address, and TLS is not supported yet: use 127.0.0.1, or set insecure.listeners=true on a trusted network"
-                                .formatted(insecure.getFirst()));
+        private void validateSecurity(BrokerConfig config) {
+            for (var listener : config.exposedListeners()) {
+                if (!config.get(BrokerConfigKey.INSECURE_LISTENERS).contains(listener)) {
+                    throw problem(
+                            "%s is not a loopback address, and tls.dir is not set: create a secure cluster with 'weir cluster init', use 127.0.0.1, or add %s to insecure.listeners on a trusted network"
+                                    .formatted(config.describe(listener), listener.label()));
+                }
             }
+            if (config.find(BrokerConfigKey.CLIENT_TLS_DIR) != null
+                    && config.find(BrokerConfigKey.TLS_DIR) == null) {
+                throw problem(
+                        "client.tls.dir is set without tls.dir: set tls.dir to the directory with"
+                            + " the node's own certificate");
+            }
+        }
+
+        private void validateCombination(BrokerConfig config) {
+            validateSecurity(config);
             requireNonWildcard("advertised.address", config.advertisedAddress(), "clients");
             requireNonWildcard(
                     "internal.advertised.address",

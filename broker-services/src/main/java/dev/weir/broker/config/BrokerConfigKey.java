@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 
 /// Declares one static key of a node's configuration file, with its type, default and
@@ -271,15 +272,43 @@ public record BrokerConfigKey<T>(
                         + " Topic creation fails if the replication factor exceeds the number of"
                         + " nodes. If not set: 3, or the number of registered nodes if there are"
                         + " fewer than 3. Use the same value on every node.");
-    public static final BrokerConfigKey<Boolean> INSECURE_LISTENERS =
+    public static final BrokerConfigKey<Path> TLS_DIR =
+            optional(
+                    "tls.dir",
+                    ConfigValueType.directory(),
+                    "",
+                    null,
+                    "The directory with the node's certificate `tls.crt`, its key `tls.key` and the"
+                        + " trusted certificate authorities `ca.crt`. Setting it enables TLS on all"
+                        + " listeners, authentication and ACLs. The files are reloaded when they"
+                        + " change.");
+    public static final BrokerConfigKey<Path> CLIENT_TLS_DIR =
+            optional(
+                    "client.tls.dir",
+                    ConfigValueType.directory(),
+                    "",
+                    null,
+                    "A directory with another `tls.crt` and `tls.key`, for example from a public"
+                        + " certificate authority, that the client, console and metrics listeners"
+                        + " present. Client certificates are still verified against `ca.crt` in"
+                        + " `tls.dir`.");
+    public static final BrokerConfigKey<Set<Listener>> INSECURE_LISTENERS =
             optional(
                     "insecure.listeners",
+                    ConfigValueType.listeners(),
+                    "",
+                    "false",
+                    "The listeners that accept connections without TLS. Without `tls.dir`, it must"
+                        + " name every listener that is not on loopback. Anyone who can reach an"
+                        + " insecure `client`, `internal` or `quorum` listener has full access.");
+    public static final BrokerConfigKey<Boolean> INSECURE_PEER_CONNECTIONS =
+            optional(
+                    "insecure.peer.connections",
                     ConfigValueType.bool(),
                     "",
                     "false",
-                    "Allows listeners on addresses other than loopback. Weir does not support TLS"
-                        + " or authentication yet, so any client that can reach the port has full"
-                        + " access.");
+                    "Whether the node connects to other nodes without TLS although `tls.dir` is"
+                        + " set. Needed only while a running cluster is being secured.");
     public static final BrokerConfigKey<Long> METADATA_HISTORY_MS =
             optional(
                     "metadata.history.ms",

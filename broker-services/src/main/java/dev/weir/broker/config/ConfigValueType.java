@@ -11,6 +11,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Function;
@@ -179,6 +180,21 @@ public record ConfigValueType<T>(String name, String range, Function<String, T> 
                     }
                     return value;
                 });
+    }
+
+    /// Returns the type of a set of listeners. `true` stands for all, and `false` for none.
+    static ConfigValueType<Set<Listener>> listeners() {
+        var one = choice(Listener.class);
+        return new ConfigValueType<>(
+                "list",
+                "`client`, `internal`, `quorum`, `metrics` and `console`, separated by commas;"
+                    + " `true` for all; `false` for none",
+                text ->
+                        switch (text) {
+                            case "true" -> Set.of(Listener.values());
+                            case "false" -> Set.of();
+                            default -> Set.copyOf(items(text).stream().map(one.parser()).toList());
+                        });
     }
 
     /// Returns the type of a comma-separated list of `LOGGER=LEVEL` pairs.

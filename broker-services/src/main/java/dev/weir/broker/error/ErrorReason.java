@@ -310,6 +310,15 @@ public enum ErrorReason {
                     + " a change. The change may or may not have been applied.",
             "Check the current state of the topic, configuration or group before retrying."),
     UNAUTHENTICATED(Retry.NO, "The client is not authenticated.", "Send credentials."),
+    CREDENTIALS_EXPIRED(
+            Retry.YES,
+            "The certificate or token with which the stream was opened has expired, or the user's"
+                + " password has been changed or deleted.",
+            "Open the stream again with current credentials."),
+    QUOTA_EXCEEDED(
+            Retry.YES,
+            "The client has exceeded its quota by more than the node can delay the request.",
+            "Retry after the delay in `RetryInfo`."),
     ACL_DENIED(
             Retry.NO,
             "The principal is not authorized for this operation. The error is the same whether or"

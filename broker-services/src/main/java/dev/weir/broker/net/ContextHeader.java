@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 
 import dev.weir.api.internal.v1.CallerContext;
+import dev.weir.broker.config.Listener;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.security.Principal;
@@ -61,6 +62,7 @@ public final class ContextHeader {
         var message = CallerContext.newBuilder().setProtocol(caller.protocol());
         switch (caller.principal()) {
             case Principal.User(var name) -> message.setUser(name);
+            case Principal.SuperUser(var name) -> message.setSuperUser(name);
             case Principal.Node(int nodeId) -> message.setNodeId(nodeId);
         }
         var ip = caller.address().getAddress();
@@ -102,6 +104,7 @@ public final class ContextHeader {
     private static Principal principal(CallerContext message) {
         return switch (message.getPrincipalCase()) {
             case USER -> new Principal.User(message.getUser());
+            case SUPER_USER -> new Principal.SuperUser(message.getSuperUser());
             case NODE_ID -> new Principal.Node(message.getNodeId());
             case PRINCIPAL_NOT_SET -> throw new IllegalArgumentException("it names no principal");
         };

@@ -74,12 +74,13 @@ public final class StatusCodes {
                     WATCH_TOO_SLOW,
                     PARTITION_LIMIT,
                     LOG_DIR_FULL,
+                    QUOTA_EXCEEDED,
                     GROUP_FULL ->
                     Status.Code.RESOURCE_EXHAUSTED;
             case STORED_BATCH_CORRUPT -> Status.Code.DATA_LOSS;
             case OUTCOME_UNKNOWN, MEMBER_MOVED, CHANGE_OUTCOME_UNKNOWN -> Status.Code.ABORTED;
             case REBALANCE_TIMED_OUT, IDLE_STREAM -> Status.Code.DEADLINE_EXCEEDED;
-            case UNAUTHENTICATED -> Status.Code.UNAUTHENTICATED;
+            case UNAUTHENTICATED, CREDENTIALS_EXPIRED -> Status.Code.UNAUTHENTICATED;
             case ACL_DENIED -> Status.Code.PERMISSION_DENIED;
             case UNSUPPORTED -> Status.Code.UNIMPLEMENTED;
             case INTERNAL_ERROR -> Status.Code.INTERNAL;

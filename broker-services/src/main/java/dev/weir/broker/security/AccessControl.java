@@ -74,7 +74,7 @@ public final class AccessControl {
     /// Returns whether the caller may perform `operation` on `resource`. Used to report authorized
     /// operations.
     public boolean allows(RequestContext caller, Operation operation, Resource resource) {
-        return caller.principal() instanceof Principal.Node
+        return !(caller.principal() instanceof Principal.User)
                 || authorizer.allows(caller, new Action(operation, resource));
     }
 

@@ -14,7 +14,8 @@ public interface Authorizer {
     Authorizer ALLOW_ALL = (_, _) -> true;
 
     /// Returns whether the caller may perform `action`. The caller's principal, host and protocol
-    /// are the same on every node that a request passes through. Not called for a [Principal.Node].
+    /// are the same on every node that a request passes through. Called only for a
+    /// [Principal.User].
     boolean allows(RequestContext caller, Action action);
 
     /// Returns whether the caller may perform `operation` on at least one topic. An authorizer with

@@ -5,7 +5,8 @@ package dev.weir.broker.security;
 /// impersonate a node by choosing a name.
 public sealed interface Principal {
 
-    /// The principal of all clients when no authentication is configured.
+    /// The principal of a client without credentials. Its name is reserved. It may do everything on
+    /// a node whose client listener is open, and nothing otherwise.
     Principal ANONYMOUS = new User("anonymous");
 
     /// Returns the name that logs, errors and the metadata history show.
@@ -15,6 +16,10 @@ public sealed interface Principal {
     ///
     /// @param name the name provided by the authentication mechanism
     record User(String name) implements Principal {}
+
+    /// An administrator, to whom ACLs do not apply. Only a certificate can identify one, so a
+    /// password or token for a user of the same name confers nothing.
+    record SuperUser(String name) implements Principal {}
 
     /// A node that acts for itself, for example to repair a replica. It may perform every
     /// operation.

@@ -184,11 +184,11 @@ class BrokerConfigTest {
     void rejectsNonLoopbackListenerUnlessAllowed() throws IOException {
         var open = MINIMAL + "listen.address=0.0.0.0:9400\nadvertised.address=a:9400\n";
 
-        assertRejected(open).contains("listen.address=0.0.0.0:9400", "insecure.listeners=true");
+        assertRejected(open)
+                .contains("listen.address=0.0.0.0:9400", "add client to insecure.listeners");
 
         Files.writeString(file, open + "insecure.listeners=true\n");
-        assertThat(BrokerConfig.load(file).insecureListeners())
-                .containsExactly("listen.address=0.0.0.0:9400");
+        assertThat(BrokerConfig.load(file).exposedListeners()).containsExactly(Listener.CLIENT);
     }
 
     @ParameterizedTest
@@ -207,7 +207,7 @@ class BrokerConfigTest {
 
         if (!key.equals(missing)) {
             Files.writeString(file, everywhere + missing + "=weir_1:9400\n");
-            assertThat(BrokerConfig.load(file).insecureListeners()).hasSize(1);
+            assertThat(BrokerConfig.load(file).exposedListeners()).hasSize(1);
         }
     }
 
@@ -219,11 +219,27 @@ class BrokerConfigTest {
                         + "internal.advertised.address=a:9402\n";
 
         assertRejected(open)
-                .contains("internal.listen.address=0.0.0.0:9402", "insecure.listeners=true");
+                .contains(
+                        "internal.listen.address=0.0.0.0:9402",
+                        "add internal to insecure.listeners");
 
         Files.writeString(file, open + "insecure.listeners=true\n");
-        assertThat(BrokerConfig.load(file).insecureListeners())
-                .containsExactly("internal.listen.address=0.0.0.0:9402");
+        assertThat(BrokerConfig.load(file).exposedListeners()).containsExactly(Listener.INTERNAL);
+    }
+
+    @Test
+    void insecureListenersOpensOnlyTheNamedListeners() throws IOException {
+        var exposed = MINIMAL + "listen.address=10.0.0.1:9400\nmetrics.address=10.0.0.1:9404\n";
+
+        assertRejected(exposed + "insecure.listeners=metrics\n")
+                .contains("listen.address=10.0.0.1:9400");
+        assertRejected(exposed + "insecure.listeners=metric\n")
+                .contains("insecure.listeners", "metrics");
+
+        Files.writeString(file, exposed + "tls.dir=/tls\ninsecure.listeners=metrics\n");
+        var config = BrokerConfig.load(file);
+        assertThat(config.exposedListeners()).containsExactly(Listener.METRICS);
+        assertThat(config.isOpen(Listener.CLIENT)).isFalse();
     }
 
     @Test
