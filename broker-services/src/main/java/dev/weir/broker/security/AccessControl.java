@@ -165,6 +165,9 @@ public final class AccessControl {
             case Resource.Cluster() -> "the cluster";
             case Resource.Topic(var name) -> "topic " + MessageSanitizer.quote(name);
             case Resource.Group(var name) -> "group " + MessageSanitizer.quote(name);
+            case Resource.TransactionalId(var name) ->
+                    "transactional id " + MessageSanitizer.quote(name);
+            case Resource.User(var name) -> "user " + MessageSanitizer.quote(name);
         };
     }
 }

@@ -31,7 +31,7 @@ public interface Authorizer {
     /// An operation on a resource.
     record Action(Operation operation, Resource resource) {}
 
-    /// The operations that can be authorized.
+    /// The operations that can be authorized, as in Kafka. `ALL` exists only in ACLs.
     enum Operation {
         /// Read records.
         READ,
@@ -41,10 +41,18 @@ public interface Authorizer {
         CREATE,
         /// Delete a resource.
         DELETE,
-        /// Change partitions or configuration.
+        /// Change a resource other than by its configuration.
         ALTER,
-        /// Read metadata and configuration.
-        DESCRIBE
+        /// Read metadata. An ACL that allows `READ`, `WRITE`, `DELETE` or `ALTER` implies it.
+        DESCRIBE,
+        /// Read the state that nodes exchange.
+        CLUSTER_ACTION,
+        /// Read configuration. An ACL that allows `ALTER_CONFIGS` implies it.
+        DESCRIBE_CONFIGS,
+        /// Change configuration.
+        ALTER_CONFIGS,
+        /// Obtain a producer id without permission to write to any topic.
+        IDEMPOTENT_WRITE
     }
 
     /// The target of an operation.
@@ -58,5 +66,11 @@ public interface Authorizer {
 
         /// A consumer group, which need not exist.
         record Group(String name) implements Resource {}
+
+        /// A producer's transactional id.
+        record TransactionalId(String name) implements Resource {}
+
+        /// A user, who need not exist.
+        record User(String name) implements Resource {}
     }
 }

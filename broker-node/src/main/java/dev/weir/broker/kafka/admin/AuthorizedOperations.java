@@ -57,6 +57,7 @@ public final class AuthorizedOperations {
             case DELETE -> 1 << DELETE;
             case ALTER -> 1 << ALTER | 1 << ALTER_CONFIGS | (isCluster ? 1 << CLUSTER_ACTION : 0);
             case DESCRIBE -> 1 << DESCRIBE | 1 << DESCRIBE_CONFIGS;
+            case CLUSTER_ACTION, DESCRIBE_CONFIGS, ALTER_CONFIGS, IDEMPOTENT_WRITE -> 0;
         };
     }
 }
