@@ -92,6 +92,53 @@ public abstract sealed class ClientException extends RuntimeException {
         }
     }
 
+    /// No node is reachable, and the connection to one of them failed because of its TLS settings
+    /// or the client's. The message names the cause and the remedy. The client does not retry, but
+    /// later calls connect again with the current certificates. The reason is `HANDSHAKE_FAILED`.
+    public static final class HandshakeFailed extends ClientException {
+        /// The cause of a failed handshake.
+        public enum Kind {
+            /// The client uses plaintext, but the node accepts only TLS.
+            TLS_REQUIRED,
+            /// The client uses TLS, but the node accepts only plaintext.
+            TLS_NOT_ENABLED,
+            /// No trusted authority has signed the node's certificate.
+            SERVER_CERTIFICATE_UNTRUSTED,
+            /// The node's certificate has expired or is not valid yet.
+            SERVER_CERTIFICATE_EXPIRED,
+            /// The node's certificate does not list the host to which the client connected.
+            WRONG_HOST_NAME,
+            /// The client's certificate is missing, expired or from an untrusted authority.
+            CLIENT_CERTIFICATE_REJECTED,
+            /// Any other cause, such as the lack of a common protocol version.
+            OTHER
+        }
+
+        private final Kind kind;
+        private final String address;
+
+        public HandshakeFailed(
+                Kind kind, String address, String message, @Nullable Throwable cause) {
+            super(message, cause);
+            this.kind = kind;
+            this.address = address;
+        }
+
+        public Kind kind() {
+            return kind;
+        }
+
+        /// Returns the `HOST:PORT` of the node.
+        public String address() {
+            return address;
+        }
+
+        @Override
+        public String reason() {
+            return "HANDSHAKE_FAILED";
+        }
+    }
+
     /// A class that the client needs is missing or has an incompatible version. The cause
     /// identifies it. Retrying cannot help. The reason is `CLIENT_UNUSABLE`.
     public static final class IncompatibleClasspath extends ClientException {

@@ -48,7 +48,8 @@ final class ClusterIdVerifier {
     private enum Warning {
         NO_RESPONSE,
         NOT_WEIR,
-        OTHER_CLUSTER
+        OTHER_CLUSTER,
+        FAILED_HANDSHAKE
     }
 
     private final List<String> bootstrap;
@@ -190,6 +191,15 @@ final class ClusterIdVerifier {
                 address,
                 fallbackAddress,
                 ADVERTISED_ADDRESS_REMEDY);
+    }
+
+    /// Logs a failed TLS handshake, once per address, if another node has responded. Otherwise the
+    /// failure is likely to be reported to the application.
+    void warnOfFailedHandshake(String address, Status status) {
+        if (clusterId.get() != null
+                && warnings.put(address, Warning.FAILED_HANDSHAKE) != Warning.FAILED_HANDSHAKE) {
+            LOG.warn("Sending requests through other nodes, because {}", status.getDescription());
+        }
     }
 
     /// Records why a call failed to reach an address, for a later warning.

@@ -31,6 +31,9 @@ final class GrpcErrorMapper {
         if (failure instanceof ClientException known) {
             return known;
         }
+        if (io.grpc.Status.fromThrowable(failure).getCause() instanceof ClientException local) {
+            return local;
+        }
         var linkageError = linkageError(failure);
         if (linkageError != null) {
             return new ClientException.IncompatibleClasspath(linkageError);
@@ -110,6 +113,7 @@ final class GrpcErrorMapper {
                             || rejected.reason().equals("NOT_LEADER")
                             || rejected.reason().equals("FENCED_LEADER_EPOCH")
                             || rejected.reason().equals("OUTCOME_UNKNOWN");
+            case ClientException.HandshakeFailed ignored -> false;
             case ClientException.DeliveryTimeout ignored -> false;
             case ClientException.OutcomeUnknown ignored -> false;
             case ClientException.BufferExhausted ignored -> false;

@@ -3,7 +3,9 @@ package dev.weir.client;
 
 import dev.weir.client.net.LargeHttp2Frames;
 import dev.weir.client.net.NodeAddress;
+import dev.weir.client.net.ReloadingChannelCredentials;
 
+import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.netty.channel.Channel;
@@ -22,8 +24,8 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/// Creates plaintext gRPC channels that share one Netty event loop thread. Uses native epoll if it
-/// is available.
+/// Creates gRPC channels that share one Netty event loop thread. Uses native epoll if it is
+/// available.
 ///
 /// gRPC callbacks run directly on the event loop. Those of the shared client connections only
 /// enqueue events; each producer has its own event loop.
@@ -45,11 +47,14 @@ final class NettyChannelFactory implements AutoCloseable {
     private static final int TCP_KEEPALIVE_SECONDS = 1;
 
     private final ConnectionConfig config;
+    private final ChannelCredentials security;
     private final EventLoopGroup eventLoop;
     private final Class<? extends Channel> channelType;
 
+    /// @param security the result of [#securityOf]
     /// @param threadName the name of the event loop thread
-    NettyChannelFactory(ConnectionConfig config, String threadName) {
+    NettyChannelFactory(ConnectionConfig config, ChannelCredentials security, String threadName) {
+        this.security = security;
         this.config = config;
         boolean isEpoll = Epoll.isAvailable();
         IoHandlerFactory handlers =
@@ -60,6 +65,15 @@ final class NettyChannelFactory implements AutoCloseable {
         channelType = isEpoll ? EpollSocketChannel.class : NioSocketChannel.class;
     }
 
+    /// Returns the transport security that all factories of a client share.
+    ///
+    /// @throws dev.weir.client.tls.TlsException if the certificates cannot be read
+    static ChannelCredentials securityOf(ConnectionConfig config) {
+        return config.tls().isEmpty()
+                ? InsecureChannelCredentials.create()
+                : ReloadingChannelCredentials.create(config.tls().get().directory());
+    }
+
     /// Returns the event loop as an executor.
     ScheduledExecutorService executor() {
         return eventLoop.next();
@@ -68,7 +82,7 @@ final class NettyChannelFactory implements AutoCloseable {
     ManagedChannel open(String address) {
         var builder =
                 NodeAddress.parse(address)
-                        .channelBuilder(LargeHttp2Frames.wrap(InsecureChannelCredentials.create()))
+                        .channelBuilder(LargeHttp2Frames.wrap(security))
                         .eventLoopGroup(eventLoop)
                         .channelType(channelType)
                         .directExecutor()

@@ -17,13 +17,14 @@ import io.grpc.Status;
 
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 
 /// A gRPC channel to one node that attaches the expected cluster ID to every call and verifies the
 /// cluster ID in every response.
 ///
 /// A node of another cluster rejects such calls without processing them, even if the address was
 /// taken over only a moment ago. The call then fails with `UNAVAILABLE`, so that the caller retries
-/// on another node.
+/// on another node. The same applies to a failed TLS handshake, unless no other node is left.
 ///
 /// Thread-safe.
 final class NodeChannel extends ManagedChannel {
@@ -32,18 +33,25 @@ final class NodeChannel extends ManagedChannel {
     private final ManagedChannel channel;
     private final ClusterIdVerifier verifier;
     private final BiConsumer<String, String> onClusterMismatch;
+    private final ChannelSecurity security;
+    private final Predicate<String> isLastCandidate;
     private final ActivityInterceptor connection = new ActivityInterceptor();
 
     /// @param onClusterMismatch called with the address and a description of the mismatch
+    /// @param isLastCandidate tests whether all nodes other than the given one are unreachable
     NodeChannel(
             String address,
             ManagedChannel channel,
+            ConnectionConfig config,
             ClusterIdVerifier verifier,
-            BiConsumer<String, String> onClusterMismatch) {
+            BiConsumer<String, String> onClusterMismatch,
+            Predicate<String> isLastCandidate) {
         this.address = address;
         this.channel = channel;
         this.verifier = verifier;
         this.onClusterMismatch = onClusterMismatch;
+        this.isLastCandidate = isLastCandidate;
+        security = new ChannelSecurity(address, channel, config);
     }
 
     /// Returns whether any byte has arrived after `sinceNs`, a value of [System#nanoTime].
@@ -61,14 +69,14 @@ final class NodeChannel extends ManagedChannel {
     @Override
     public <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options) {
         return new SimpleForwardingClientCall<>(
-                connection.interceptCall(method, options, channel)) {
+                connection.interceptCall(method, security.prepare(options), channel)) {
             @Override
             public void start(Listener<A> listener, Metadata headers) {
                 var id = verifier.clusterId();
                 if (id != null) {
                     headers.put(ClusterIdHeader.KEY, id);
                 }
-                super.start(new VerifyingListener<>(listener), headers);
+                super.start(new VerifyingListener<>(this, listener), headers);
             }
         };
     }
@@ -76,10 +84,12 @@ final class NodeChannel extends ManagedChannel {
     /// Checks the cluster ID in the headers and trailers of one call.
     private final class VerifyingListener<A> extends SimpleForwardingClientCallListener<A> {
 
+        private final ClientCall<?, A> call;
         private boolean hasClusterId;
 
-        VerifyingListener(ClientCall.Listener<A> listener) {
+        VerifyingListener(ClientCall<?, A> call, ClientCall.Listener<A> listener) {
             super(listener);
+            this.call = call;
         }
 
         @Override
@@ -91,9 +101,17 @@ final class NodeChannel extends ManagedChannel {
         @Override
         public void onClose(Status status, Metadata trailers) {
             boolean hasClusterIdInTrailers = verifier.onResponseMetadata(address, trailers);
-            if (status.isOk()) {
+            if (status.isOk() || status.getCause() instanceof ClientException) {
                 super.onClose(status, trailers);
                 return;
+            }
+            var handshakeFailure = security.handshakeFailure(status);
+            if (handshakeFailure != null) {
+                super.onClose(toStatus(handshakeFailure), new Metadata());
+                return;
+            }
+            if (status.getCode() == Status.Code.UNAUTHENTICATED) {
+                security.onUnauthenticated(call.getAttributes());
             }
             if (!hasClusterId && !hasClusterIdInTrailers) {
                 verifier.onCallFailed(address, status);
@@ -114,6 +132,16 @@ final class NodeChannel extends ManagedChannel {
                     Status.UNAVAILABLE.withDescription(mismatch).withCause(status.getCause()),
                     new Metadata());
         }
+    }
+
+    private Status toStatus(ClientException.HandshakeFailed failure) {
+        var status = Status.UNAVAILABLE.withDescription(failure.getMessage());
+        if (isLastCandidate.test(address)) {
+            security.resetConnection();
+            return status.withCause(failure);
+        }
+        verifier.warnOfFailedHandshake(address, status);
+        return status;
     }
 
     @Override

@@ -371,7 +371,19 @@ final class NodeConnections implements AutoCloseable {
         }
         return channels.computeIfAbsent(
                 address,
-                to -> new NodeChannel(to, connect.apply(to), verifier, this::onClusterMismatch));
+                to ->
+                        new NodeChannel(
+                                to,
+                                connect.apply(to),
+                                config,
+                                verifier,
+                                this::onClusterMismatch,
+                                this::areOthersUnreachable));
+    }
+
+    private boolean areOthersUnreachable(String address) {
+        return knownAddresses.stream()
+                .allMatch(other -> other.equals(address) || unreachable.contains(other));
     }
 
     @Override

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import io.grpc.ChannelCredentials;
+
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 
@@ -24,8 +26,9 @@ record ProducerConnections(
     private static final String THREAD_NAME = "weir-producer";
 
     /// Creates connections and an event loop for the exclusive use of one producer.
-    static ProducerConnections dedicated(ConnectionConfig config, NodeConnections client) {
-        var channels = new NettyChannelFactory(config, THREAD_NAME);
+    static ProducerConnections dedicated(
+            ConnectionConfig config, ChannelCredentials security, NodeConnections client) {
+        var channels = new NettyChannelFactory(config, security, THREAD_NAME);
         var nodes = client.withChannelFactory(channels::open);
         return new ProducerConnections(
                 client,

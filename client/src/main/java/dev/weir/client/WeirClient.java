@@ -39,19 +39,22 @@ public final class WeirClient implements AutoCloseable {
         this.producerConnections = producerConnections;
     }
 
-    /// Creates a client that uses plaintext HTTP/2. It does not contact the cluster until the first
-    /// request.
+    /// Creates a client. It does not contact the cluster until the first request.
+    ///
+    /// @throws dev.weir.client.tls.TlsException if the configured certificates cannot be read
     public static WeirClient connect(ConnectionConfig config) {
-        var channels = new NettyChannelFactory(config, "weir-client-io");
+        var security = NettyChannelFactory.securityOf(config);
+        var channels = new NettyChannelFactory(config, security, "weir-client-io");
         return new WeirClient(
                 config,
                 channels::open,
                 channels,
-                nodes -> ProducerConnections.dedicated(config, nodes));
+                nodes -> ProducerConnections.dedicated(config, security, nodes));
     }
 
     /// Creates a client whose gRPC channels the application supplies, for example to add
-    /// credentials or to use an in-process transport. Producers share these channels.
+    /// interceptors or to use an in-process transport. Producers share these channels. The
+    /// configuration's certificates are not used, and its credentials only on encrypted channels.
     ///
     /// @param config the connection settings
     /// @param connect opens a channel to an address; the client caches the channel and closes it
