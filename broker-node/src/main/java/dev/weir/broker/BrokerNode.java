@@ -447,7 +447,7 @@ public final class BrokerNode implements AutoCloseable {
                         gc::isOverloaded,
                         producerIds,
                         groups,
-                        authorizer,
+                        AuthorizationWiring.create(authorizer, audit, metrics),
                         metrics));
     }
 

@@ -67,7 +67,6 @@ import dev.weir.broker.routing.OffsetLookupService;
 import dev.weir.broker.routing.PartitionCountNotifier;
 import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.AccessControl;
-import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.status.ClusterStatusService;
 import dev.weir.broker.status.OutageStartTracker;
@@ -165,7 +164,7 @@ public final class ServiceWiring implements AutoCloseable {
             BooleanSupplier isGcOverloaded,
             ProducerIdAllocator producerIds,
             GroupCoordinator groups,
-            Authorizer authorizer,
+            AccessControl access,
             NodeMetrics metrics) {}
 
     /// The memory budgets of both listeners. Forwarded requests have their own budgets, so that two
@@ -209,7 +208,7 @@ public final class ServiceWiring implements AutoCloseable {
         this.dependencies = dependencies;
         this.limits = limits;
         nodeId = dependencies.identity().nodeId();
-        access = new AccessControl(dependencies.authorizer());
+        access = dependencies.access();
         configs = new EffectiveConfigs(dependencies.config());
         resources =
                 new RequestResources(

@@ -3,6 +3,7 @@ package dev.weir.broker.kafka;
 
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.security.DeniedResource;
 
 import org.apache.kafka.common.protocol.Errors;
 
@@ -14,7 +15,21 @@ public final class KafkaErrors {
 
     private KafkaErrors() {}
 
-    /// Returns the Kafka error for `reason`.
+    /// Returns the Kafka error for `error`. The code of a denial depends on the type of resource.
+    public static Errors of(ApiError error) {
+        return DeniedResource.of(error).map(KafkaErrors::of).orElseGet(() -> of(error.reason()));
+    }
+
+    private static Errors of(DeniedResource resource) {
+        return switch (resource) {
+            case CLUSTER, USER -> Errors.CLUSTER_AUTHORIZATION_FAILED;
+            case TOPIC -> Errors.TOPIC_AUTHORIZATION_FAILED;
+            case GROUP -> Errors.GROUP_AUTHORIZATION_FAILED;
+            case TRANSACTIONAL_ID -> Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+        };
+    }
+
+    /// Returns the Kafka error for `reason`, in a request that only a topic's ACLs can deny.
     public static Errors of(ErrorReason reason) {
         return switch (reason) {
             case INVALID_REQUEST, UNKNOWN_VOTER, VOTER_EXISTS, QUORUM_AT_RISK, VOTER_NOT_READY ->

@@ -38,12 +38,13 @@ class ProducerIdAuthorizationTest {
     private final Set<Resource> writable = ConcurrentHashMap.newKeySet();
 
     @Test
-    void producerIdRequiresWriteOnClusterOrAnyTopic(@TempDir Path directory) {
+    void producerIdRequiresIdempotentWriteOnClusterOrWriteOnAnyTopic(@TempDir Path directory) {
         var config = BrokerConfig.of(TestNode.settings(directory, UUID.randomUUID()));
         TestNode.format(config);
         Authorizer authorizer =
                 (_, action) ->
-                        action.operation() != Operation.WRITE
+                        !Set.of(Operation.WRITE, Operation.IDEMPOTENT_WRITE)
+                                        .contains(action.operation())
                                 || writable.contains(action.resource());
         try (var node = BrokerNode.launch(config, (_, _) -> {}, Authenticator.NONE, authorizer)) {
             node.awaitReady();

@@ -58,7 +58,9 @@ class AccessControlTest {
 
         var denied = errorFor(image, existing);
 
-        assertThat(checkedActions).hasSize(1);
+        assertThat(checkedActions)
+                .extracting(Action::operation)
+                .containsExactly(Operation.READ, Operation.DESCRIBE);
         assertThat(denied.reason()).isEqualTo(ErrorReason.UNKNOWN_TOPIC_ID);
         assertThat(denied.message().replace(existing.toString(), unknown.toString()))
                 .isEqualTo(errorFor(image, unknown).message())

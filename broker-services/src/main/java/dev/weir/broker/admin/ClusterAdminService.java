@@ -164,7 +164,7 @@ public final class ClusterAdminService {
         var image = metadata.image();
         var partitions = new TreeSet<TopicIdPartition>();
         for (var key : requested) {
-            var topic = access.resolveTopic(image, key.topic(), caller, Operation.ALTER);
+            var topic = access.resolveTopic(image, key.topic(), caller, Operation.DESCRIBE);
             partitions.add(new TopicIdPartition(topic.topicId(), key.number()));
         }
         return partitions;

@@ -7,6 +7,7 @@ import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.security.Authorizer.Resource;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.metadata.common.ConfigScope;
@@ -56,16 +57,29 @@ public final class ConfigAdminService {
         record Group(String name) implements Scope {}
     }
 
-    /// Returns the effective configuration that a topic created now would have. There is no
-    /// authorization check, because any caller that may create the topic may see it.
+    /// Returns the effective configuration that a topic created now would have, or empty if the
+    /// caller lacks `DESCRIBE_CONFIGS` on it (KIP-525).
     ///
     /// @param overrides the topic's own configuration values
-    public List<EffectiveConfigValue> describeNewTopic(
-            Map<String, String> overrides, int replicationFactor) {
-        return configs.ofNewTopic(metadata.image(), overrides, replicationFactor);
+    public Optional<List<EffectiveConfigValue>> describeNewTopic(
+            String name,
+            Map<String, String> overrides,
+            int replicationFactor,
+            RequestContext caller) {
+        return access.allows(caller, Operation.DESCRIBE_CONFIGS, new Resource.Topic(name))
+                ? Optional.of(configs.ofNewTopic(metadata.image(), overrides, replicationFactor))
+                : Optional.empty();
     }
 
-    /// Alters configuration values atomically.
+    /// Returns the effective configuration to a caller that may alter it, for a change that depends
+    /// on the current values.
+    public List<EffectiveConfigValue> valuesToAlter(Scope scope, RequestContext caller) {
+        var image = metadata.image();
+        return configs.of(image, resolve(image, access, scope, caller, Operation.ALTER_CONFIGS));
+    }
+
+    /// Alters configuration values atomically. Requires `ALTER_CONFIGS` on the topic or group, or
+    /// otherwise on the cluster.
     ///
     /// @param values the new values by key; an empty value removes the resource's override
     /// @param validateOnly whether to validate the change without applying it
@@ -82,7 +96,7 @@ public final class ConfigAdminService {
     }
 
     ConfigScope resolveScope(Scope scope, RequestContext caller) {
-        return resolve(metadata.image(), access, scope, caller, Operation.ALTER);
+        return resolve(metadata.image(), access, scope, caller, Operation.ALTER_CONFIGS);
     }
 
     /// Authorizes `operation` on a resource, and checks that a topic or broker exists.

@@ -6,7 +6,6 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.security.AccessControl;
-import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.mailbox.StreamTimer;
@@ -66,7 +65,7 @@ public final class RetentionChangeGuard {
             TopicAdminService.AlterRequest change,
             boolean allowsDeletion,
             RequestContext caller) {
-        var topicId = access.resolveTopic(metadata.image(), key, caller, Operation.ALTER).topicId();
+        var topicId = admin.topics().authorize(key, change, caller).topicId();
         // Use the ID, so that the plan and the change apply to the same topic.
         var topic = new RequestedTopic.ById(topicId);
         return apply(

@@ -78,7 +78,7 @@ public final class TopicAdminService {
     }
 
     public CompletionStage<TopicChange> create(NewTopic request, RequestContext caller) {
-        access.requireTopic(caller, Operation.CREATE, request.name);
+        access.requireCreateTopic(caller, request.name);
         TopicErrors.requireName(request.name);
         var assignment = request.replicaAssignment;
         int partitions =
@@ -141,7 +141,7 @@ public final class TopicAdminService {
 
     public CompletionStage<TopicChange> alter(
             RequestedTopic key, AlterRequest request, RequestContext caller) {
-        var topic = access.resolveTopic(metadata.image(), key, caller, Operation.ALTER);
+        var topic = authorize(key, request, caller);
         int partitions = request.partitions.orElse(0);
         limits.requirePartitions(Math.max(partitions, request.replicaAssignment.size()));
         if (partitions > 0 && TopicNameValidator.isInternal(topic.name())) {
@@ -168,6 +168,17 @@ public final class TopicAdminService {
                                         latest(TopicMetadata.of(topic)),
                                         warnings,
                                         committed.metadataOffset()));
+    }
+
+    /// Returns the topic if the caller may make the change. The configuration needs
+    /// `ALTER_CONFIGS`, and everything else `ALTER`.
+    TopicImage authorize(RequestedTopic key, AlterRequest request, RequestContext caller) {
+        var operation = request.configs.isEmpty() ? Operation.ALTER : Operation.ALTER_CONFIGS;
+        var topic = access.resolveTopic(metadata.image(), key, caller, operation);
+        if (request.partitions.isPresent() || !request.replicaAssignment.isEmpty()) {
+            access.requireTopic(caller, Operation.ALTER, topic.name());
+        }
+        return topic;
     }
 
     private TopicMetadata latest(TopicMetadata known) {

@@ -79,6 +79,12 @@ public final class MetadataReadService {
         return view(caller);
     }
 
+    /// Returns the latest metadata to a caller that has `DESCRIBE_CONFIGS` on the cluster.
+    public MetadataView configView(RequestContext caller) {
+        access.requireCluster(caller, Operation.DESCRIBE_CONFIGS);
+        return view(caller);
+    }
+
     /// Returns the latest metadata once it has reached offset `minimum`, or fails with
     /// `METADATA_OFFSET_NOT_REACHED`. Dependent actions may run on the thread that applies
     /// metadata.
@@ -194,21 +200,30 @@ public final class MetadataReadService {
 
         private final RequestContext caller;
         private final ImageWatch images;
+        private Object permissions;
 
         private Watch(RequestContext caller, ImageWatch images) {
             this.caller = caller;
             this.images = images;
+            this.permissions = access.permissionsVersion(caller);
         }
 
-        /// Returns the next event, if there is one.
+        /// Returns the next event, if there is one. After the caller's permissions have changed,
+        /// the event replaces the reader's state, because other topics may be visible.
         ///
-        /// @throws ApiException if the reader has fallen too far behind or the node is stopping
+        /// @throws ApiException if the reader has fallen too far behind or may no longer describe
+        ///   the cluster, or if the node is stopping
         public Optional<Update> poll() {
             return images.poll().map(this::update);
         }
 
         private Update update(ImageWatchEvent event) {
+            var previous = permissions;
+            permissions = access.permissionsVersion(caller);
+            access.requireCluster(caller, Operation.DESCRIBE);
             return switch (event) {
+                case ImageWatchEvent.Delta(var image, _) when !permissions.equals(previous) ->
+                        new Update(view(caller, image), Optional.empty());
                 case ImageWatchEvent.Snapshot(var image) ->
                         new Update(view(caller, image), Optional.empty());
                 case ImageWatchEvent.Delta(var image, var delta) -> {

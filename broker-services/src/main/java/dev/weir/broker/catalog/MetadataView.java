@@ -13,6 +13,7 @@ import dev.weir.broker.security.Authorizer.Resource;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.metadata.common.ConfigScope;
+import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.image.TopicImage;
@@ -23,7 +24,6 @@ import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.ProducerIdsAllocated;
 
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,6 +38,10 @@ import java.util.UUID;
 ///
 /// Thread-safe; never blocks. Creating a view copies nothing.
 public final class MetadataView {
+
+    /// The keys that determine which records a topic accepts.
+    private static final Set<String> PRODUCER_KEYS =
+            Set.of(ConfigKeys.MAX_MESSAGE_BYTES.name(), ConfigKeys.CLEANUP_POLICY.name());
 
     private final ClusterImage image;
     private final RequestContext caller;
@@ -157,22 +161,25 @@ public final class MetadataView {
 
     /// Returns the operations that the caller may perform on a resource, which need not exist.
     public Set<Operation> authorizedOperations(Resource resource) {
-        var operations = EnumSet.allOf(Operation.class);
-        operations.removeIf(operation -> !access.allows(caller, operation, resource));
-        return operations;
+        return access.authorizedOperations(caller, resource);
     }
 
-    /// Returns the effective configuration of a resource. Requires `DESCRIBE` on the topic or
-    /// group, or otherwise on the cluster.
+    /// Returns the effective configuration of a resource. Requires `DESCRIBE_CONFIGS` on the topic
+    /// or group, or otherwise on the cluster.
     public List<EffectiveConfigValue> configs(Scope scope) {
         return configs.of(
                 image,
-                ConfigAdminService.resolve(image, access, scope, caller, Operation.DESCRIBE));
+                ConfigAdminService.resolve(
+                        image, access, scope, caller, Operation.DESCRIBE_CONFIGS));
     }
 
     /// Returns the effective configuration of a topic that a service has returned to the caller.
+    /// Without `DESCRIBE_CONFIGS` on the topic, it has only the keys that producers need.
     public List<EffectiveConfigValue> configs(TopicMetadata topic) {
-        return configs.ofTopic(image, topic.topicId(), topic.replicationFactor());
+        var values = configs.ofTopic(image, topic.topicId(), topic.replicationFactor());
+        return mayDescribeConfigs(new Resource.Topic(topic.name()))
+                ? values
+                : values.stream().filter(value -> PRODUCER_KEYS.contains(value.name())).toList();
     }
 
     /// Returns the sorted names of the visible groups that have configuration overrides.
@@ -182,7 +189,7 @@ public final class MetadataView {
                 .toList();
     }
 
-    /// Returns the overrides of the resources that the caller may describe.
+    /// Returns the overrides of the resources on which the caller has `DESCRIBE_CONFIGS`.
     public List<ConfigOverride> configOverrides() {
         var overrides = new ArrayList<ConfigOverride>();
         for (var scope : image.configs().byScope().entrySet()) {
@@ -200,13 +207,23 @@ public final class MetadataView {
                     case ConfigScope.Group(var id) ->
                             ifAllowed(new Resource.Group(id), "group/" + id);
                     case ConfigScope.Topic(var id) ->
-                            findTopic(id).map(topic -> "topic/" + topic.name());
+                            findTopic(id)
+                                    .map(TopicMetadata::name)
+                                    .flatMap(
+                                            topic ->
+                                                    ifAllowed(
+                                                            new Resource.Topic(topic),
+                                                            "topic/" + topic));
                 };
         visibleScope.ifPresent(text -> overrides.add(new ConfigOverride(text, name, value)));
     }
 
     private Optional<String> ifAllowed(Resource resource, String text) {
-        return Optional.of(text).filter(_ -> access.allows(caller, Operation.DESCRIBE, resource));
+        return Optional.of(text).filter(_ -> mayDescribeConfigs(resource));
+    }
+
+    private boolean mayDescribeConfigs(Resource resource) {
+        return access.allows(caller, Operation.DESCRIBE_CONFIGS, resource);
     }
 
     /// Returns the visible part of the batch that led to this view.

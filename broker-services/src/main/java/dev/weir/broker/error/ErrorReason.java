@@ -313,7 +313,7 @@ public enum ErrorReason {
     CREDENTIALS_EXPIRED(
             Retry.YES,
             "The certificate or token with which the stream was opened has expired, or the user's"
-                + " password has been changed or deleted.",
+                    + " password has been changed or deleted.",
             "Open the stream again with current credentials."),
     QUOTA_EXCEEDED(
             Retry.YES,
@@ -322,7 +322,8 @@ public enum ErrorReason {
     ACL_DENIED(
             Retry.NO,
             "The principal is not authorized for this operation. The error is the same whether or"
-                    + " not the resource exists.",
+                    + " not the resource exists. The metadata key `denied_resource` has the"
+                    + " resource's type, such as `topic`, `group` or `cluster`.",
             "Ask an administrator for permission."),
     IDLE_STREAM(
             Retry.YES,

@@ -4,7 +4,6 @@ package dev.weir.broker.gateway;
 import static dev.weir.broker.group.GroupCoordinator.OFFSETS_TOPIC;
 
 import dev.weir.broker.coordinator.CoordinatorTopic;
-import dev.weir.broker.error.ApiException;
 import dev.weir.broker.limits.RequestResources;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.net.ContextHeader;
@@ -102,12 +101,7 @@ public final class GatewayService {
     /// Such entries stay on this node, so the state of their leaders cannot affect the response.
     public Optional<ResolvedTopic> topic(
             RequestContext caller, Operation operation, RequestedTopic topic) {
-        try {
-            return Optional.of(
-                    ResolvedTopic.of(access.resolveTopic(image.get(), topic, caller, operation)));
-        } catch (ApiException _) {
-            return Optional.empty();
-        }
+        return access.findTopic(image.get(), topic, caller, operation).map(ResolvedTopic::of);
     }
 
     /// Returns the partition whose leader coordinates a group, or empty before the first group.

@@ -17,9 +17,6 @@ public final class GroupApiErrors {
     /// The maximum length of the metadata of a committed offset, in characters.
     public static final int MAX_METADATA_LENGTH = 4_096;
 
-    /// The metadata key that is present if a topic, not the group, caused an `ACL_DENIED` error.
-    public static final String DENIED_RESOURCE = "denied_resource";
-
     private GroupApiErrors() {}
 
     /// Validates a group id.
@@ -147,17 +144,6 @@ public final class GroupApiErrors {
                         + MessageSanitizer.quote(group)
                         + " failed during the request; check whether it took effect before you"
                         + " retry");
-    }
-
-    /// Returns the `ACL_DENIED` error for a request or response that involves a topic that the
-    /// caller may not describe. It does not name the topic.
-    static ApiException topicDenied(String group) {
-        return new ApiException(
-                ApiError.of(
-                                ErrorReason.ACL_DENIED,
-                                "the caller is not authorized to DESCRIBE all topics of group "
-                                        + MessageSanitizer.quote(group))
-                        .with(DENIED_RESOURCE, "topic"));
     }
 
     /// Returns the `NOT_COORDINATOR` error for a group with no known coordinator.

@@ -130,10 +130,17 @@ public final class GroupOffsetService {
         if (topics != null) {
             return topics.stream().map(key -> ofTopic(all, key, caller)).toList();
         }
+        var image = router.metadata().image();
         return all.keySet().stream()
                 .map(TopicIdPartition::topicId)
                 .distinct()
-                .map(id -> ofTopic(all, new RequestedTopic.ById(id), caller))
+                .map(RequestedTopic.ById::new)
+                .filter(
+                        key ->
+                                router.access()
+                                        .findTopic(image, key, caller, Operation.DESCRIBE)
+                                        .isPresent())
+                .map(key -> ofTopic(all, key, caller))
                 .filter(TopicOffsets.Found.class::isInstance)
                 .toList();
     }
@@ -200,7 +207,8 @@ public final class GroupOffsetService {
     }
 
     /// Atomically sets and deletes committed offsets of partitions that no member owns. The group
-    /// need not exist yet. The request is idempotent, so it is retried after any failure.
+    /// need not exist yet. The request is idempotent, so it is retried after any failure. As in
+    /// Kafka, setting offsets requires `READ` on the group, and deleting them `DELETE`.
     ///
     /// @param removed the partitions whose committed offsets are deleted
     public CompletableFuture<?> alter(
@@ -208,9 +216,14 @@ public final class GroupOffsetService {
             List<OffsetToSet> requested,
             List<RequestedPartition> removed,
             RequestContext caller) {
-        return router.authorize(caller, Operation.ALTER, group)
+        var operation =
+                requested.isEmpty() && !removed.isEmpty() ? Operation.DELETE : Operation.READ;
+        return router.authorize(caller, operation, group)
                 .thenCompose(
                         _ -> {
+                            if (!removed.isEmpty()) {
+                                router.access().requireGroup(caller, Operation.DELETE, group);
+                            }
                             var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
                             for (var each : requested) {
                                 offsets.put(partition(each.partition, caller), each.offset);

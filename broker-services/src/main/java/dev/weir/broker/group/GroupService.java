@@ -21,7 +21,6 @@ import dev.weir.broker.security.Authorizer.Resource;
 import dev.weir.broker.security.RequestContext;
 
 import java.util.Comparator;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -82,10 +81,7 @@ public final class GroupService {
 
     /// Returns the operations that the caller may perform on a group.
     public Set<Operation> authorizedOperations(String group, RequestContext caller) {
-        var operations = EnumSet.allOf(Operation.class);
-        operations.removeIf(
-                each -> !router.access().allows(caller, each, new Resource.Group(group)));
-        return operations;
+        return router.access().authorizedOperations(caller, new Resource.Group(group));
     }
 
     /// Lists the groups that the caller may describe, sorted by name. A request forwarded by
@@ -303,8 +299,6 @@ public final class GroupService {
     }
 
     private void requireTopics(String group, Stream<String> topics, RequestContext caller) {
-        if (!topics.allMatch(router.mayDescribe(caller))) {
-            throw GroupApiErrors.topicDenied(group);
-        }
+        router.access().requireTopicsOfGroup(caller, group, topics);
     }
 }

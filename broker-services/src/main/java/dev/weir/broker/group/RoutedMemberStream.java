@@ -42,7 +42,10 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
     private final Listener listener;
     private final SerialExecutor executor = new SerialExecutor(Runnable::run);
 
+    private Runnable removeListener = () -> {};
+
     private @Nullable Join firstJoin;
+    private @Nullable Join lastJoin;
     private @Nullable Route route;
     private @Nullable MemberStream upstream;
     private Route.@Nullable Attempt attempt;
@@ -70,6 +73,8 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
                     } else if (upstream != null) {
                         if (request instanceof Join join) {
                             authorize(join, firstJoin.group());
+                        } else if (request instanceof Commit) {
+                            router.access().requireGroup(caller, Operation.READ, firstJoin.group());
                         }
                         upstream.send(request);
                         listener.onRequestHandled();
@@ -113,6 +118,10 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
         if (!(request instanceof Join join)) {
             throw new ApiException(ApiError.badField("join", "must be the first request"));
         }
+        // The first node alone ends the stream, so that the denial is recorded once.
+        if (!caller.isForwarded()) {
+            removeListener = router.access().addListener(() -> run(this::authorizeAgain));
+        }
         authorize(join, join.group());
         // A new member is rejected if none of its topics exists, so that a wrong name fails
         // immediately. A missing topic does not keep a member from consuming the others.
@@ -139,6 +148,15 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
         router.access().requireGroup(caller, Operation.READ, group);
         for (var topic : join.subscription().topics()) {
             router.access().requireTopic(caller, Operation.READ, topic);
+        }
+        lastJoin = join;
+    }
+
+    /// Ends the stream of a member that has lost a permission. It would otherwise keep its
+    /// partitions from the other members.
+    private void authorizeAgain() {
+        if (lastJoin != null) {
+            authorize(lastJoin, lastJoin.group());
         }
     }
 
@@ -220,6 +238,7 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
 
     private void end(Optional<ApiError> error) {
         isEnded = true;
+        removeListener.run();
         closeRoute();
         closeUpstream();
         listener.onEnded(error);

@@ -102,6 +102,11 @@ public enum NodeMetric {
             "counter",
             "Client requests that failed with an error, by `api` and `reason`. The reasons are"
                     + " listed in `docs/reference/errors.md`."),
+    ACL_DENIALS(
+            "weir_acl_denials_total",
+            "counter",
+            "Operations that the ACLs denied. A request counts once for each denied topic,"
+                    + " partition or group. Entries that a list omits do not count."),
     STREAMS(
             "weir_streams_open",
             "gauge",

@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// Gives ids and epochs to idempotent producers. As in Kafka (KIP-679), the caller must be
-/// authorized to write to the cluster or to at least one topic.
+/// Gives ids and epochs to idempotent producers. As in Kafka (KIP-679), the caller needs `WRITE` on
+/// at least one topic, or `IDEMPOTENT_WRITE` on the cluster.
 ///
 /// Results fail with an [ApiException]: `ACL_DENIED`, `PRODUCER_FENCED`, or a retriable error.
 /// Thread-safe; never blocks.

@@ -233,7 +233,7 @@ public final class ReassignmentService {
 
     private CompletionStage<PlacementPlan> planReplicationFactor(
             ClusterImage image, RequestedTopic key, int factor, RequestContext caller) {
-        var topicId = access.resolveTopic(image, key, caller, Operation.ALTER).topicId();
+        var topicId = access.resolveTopic(image, key, caller, Operation.DESCRIBE).topicId();
         requireReplicationFactor(image, factor);
         return collector
                 .collectAll(image, access.visibility(caller))

@@ -24,7 +24,8 @@ record TargetValidator(ClusterImage image, AccessControl access, RequestContext 
     /// @throws ApiException if the partition is unknown, or the target is not allowed
     TopicIdPartition validate(RequestedPartition partition, List<Integer> target) {
         var topic =
-                access.resolveTopic(image, partition.topic(), caller, Authorizer.Operation.ALTER);
+                access.resolveTopic(
+                        image, partition.topic(), caller, Authorizer.Operation.DESCRIBE);
         if (partition.number() < 0) {
             throw new ApiException(
                     ApiError.of(

@@ -16,10 +16,15 @@ import dev.weir.metadata.image.TopicImage;
 
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
 
-/// Checks requests against the [Authorizer] and turns denials into `ACL_DENIED` errors.
-/// Thread-safe.
+/// Checks requests against the [Authorizer]. The methods that throw are for the action that a
+/// caller has requested: they record a denial in the [AuditLog], and turn it into an `ACL_DENIED`
+/// error that names its [DeniedResource]. The other methods record nothing, and are for filtering
+/// lists and for probing. Thread-safe.
 public final class AccessControl {
 
     private static final Resource CLUSTER = new Resource.Cluster();
@@ -29,9 +34,16 @@ public final class AccessControl {
             EnumSet.of(Operation.WRITE, Operation.DELETE);
 
     private final Authorizer authorizer;
+    private final AuditLog denials;
 
+    /// Creates an instance that records no denials.
     public AccessControl(Authorizer authorizer) {
+        this(authorizer, AuditLog.NONE);
+    }
+
+    public AccessControl(Authorizer authorizer, AuditLog denials) {
         this.authorizer = authorizer;
+        this.denials = denials;
     }
 
     /// Checks that the caller may perform `operation` on the cluster.
@@ -48,11 +60,21 @@ public final class AccessControl {
         require(caller, operation, new Resource.Topic(topic));
     }
 
-    /// Checks that the caller may write to the cluster or to at least one topic (KIP-679).
+    /// Checks that the caller has `CREATE` on the cluster or on the named topic.
+    ///
+    /// @throws ApiException `ACL_DENIED` if not
+    public void requireCreateTopic(RequestContext caller, String topic) {
+        if (!allows(caller, Operation.CREATE, CLUSTER)) {
+            requireTopic(caller, Operation.CREATE, topic);
+        }
+    }
+
+    /// Checks that the caller has `IDEMPOTENT_WRITE` on the cluster, or may write to at least one
+    /// topic (KIP-679).
     ///
     /// @throws ApiException `ACL_DENIED` if not
     public void requireAnyWrite(RequestContext caller, ClusterImage image) {
-        if (allows(caller, Operation.WRITE, CLUSTER)) {
+        if (allows(caller, Operation.IDEMPOTENT_WRITE, CLUSTER)) {
             return;
         }
         var topics =
@@ -60,7 +82,7 @@ public final class AccessControl {
                         .map(TopicImage::name)
                         .filter(name -> !TopicNameValidator.isInternal(name));
         if (!authorizer.allowsAnyTopic(caller, Operation.WRITE, topics)) {
-            throw denied(caller, "WRITE the cluster or any topic");
+            throw deny(caller, "WRITE any topic", DeniedResource.CLUSTER);
         }
     }
 
@@ -71,8 +93,49 @@ public final class AccessControl {
         require(caller, operation, new Resource.Group(group));
     }
 
-    /// Returns whether the caller may perform `operation` on `resource`. Used to report authorized
-    /// operations.
+    /// Checks that the caller may perform `operation` on `resource`, which need not exist.
+    ///
+    /// @throws ApiException `ACL_DENIED` if not
+    public void require(RequestContext caller, Operation operation, Resource resource) {
+        if (!allows(caller, operation, resource)) {
+            throw deny(caller, describe(operation, resource), DeniedResource.of(resource));
+        }
+    }
+
+    /// Checks that the caller may describe the topics that a request or response of a group
+    /// involves.
+    ///
+    /// @throws ApiException `ACL_DENIED` if not; it does not name the topic
+    public void requireTopicsOfGroup(RequestContext caller, String group, Stream<String> topics) {
+        if (!topics.allMatch(topic -> mayDescribeTopic(caller, topic))) {
+            var action = "DESCRIBE all topics of group " + MessageSanitizer.quote(group);
+            throw deny(caller, action, DeniedResource.TOPIC);
+        }
+    }
+
+    /// Returns the operations that the caller may perform on a resource, which need not exist.
+    public Set<Operation> authorizedOperations(RequestContext caller, Resource resource) {
+        var operations = resource.operations();
+        operations.removeIf(operation -> !allows(caller, operation, resource));
+        return operations;
+    }
+
+    /// Returns a value that changes whenever the caller's permissions do.
+    public Object permissionsVersion(RequestContext caller) {
+        return caller.principal() instanceof Principal.User
+                ? authorizer.permissionsVersion(caller)
+                : "";
+    }
+
+    /// Runs `listener` after each change of permissions, so that a stream can authorize itself
+    /// again. The listener must not block.
+    ///
+    /// @return the action that removes the listener, which must run when the stream ends
+    public Runnable addListener(Runnable listener) {
+        return authorizer.addListener(listener);
+    }
+
+    /// Returns whether the caller may perform `operation` on `resource`.
     public boolean allows(RequestContext caller, Operation operation, Resource resource) {
         return !(caller.principal() instanceof Principal.User)
                 || authorizer.allows(caller, new Action(operation, resource));
@@ -102,7 +165,7 @@ public final class AccessControl {
         requireCluster(caller, Operation.DESCRIBE);
         if (!image.topics().all().stream().allMatch(topic -> mayDescribeTopic(caller, topic.name()))
                 || !groups.stream().allMatch(group -> mayDescribeGroup(caller, group))) {
-            throw denied(caller, "DESCRIBE all topics and groups");
+            throw deny(caller, "DESCRIBE all topics and groups", DeniedResource.CLUSTER);
         }
     }
 
@@ -110,7 +173,7 @@ public final class AccessControl {
     /// internal topics but not write or delete them.
     ///
     /// An unauthorized caller cannot learn whether a topic exists: a name is authorized before it
-    /// is looked up, and the id of a forbidden topic is reported as unknown.
+    /// is looked up, and the id of a topic that it may not describe is reported as unknown.
     ///
     /// @throws ApiException `ACL_DENIED`, `INVALID_TOPIC_NAME`, `UNKNOWN_TOPIC_OR_PARTITION` or
     ///   `UNKNOWN_TOPIC_ID`
@@ -120,17 +183,46 @@ public final class AccessControl {
                 switch (key) {
                     case RequestedTopic.ByName(var name) ->
                             resolveByName(image, name, caller, operation);
-                    case RequestedTopic.ById(var id) ->
-                            image.topics()
-                                    .topic(id)
-                                    .filter(found -> allows(caller, operation, found.name()))
-                                    .orElseThrow(() -> new ApiException(TopicErrors.unknown(id)));
+                    case RequestedTopic.ById(var id) -> resolveById(image, id, caller, operation);
                 };
-        if (MODIFYING_OPERATIONS.contains(operation)
-                && TopicNameValidator.isInternal(topic.name())) {
+        if (isReadOnly(topic, operation)) {
             throw new ApiException(TopicErrors.internal(topic.name()));
         }
         return topic;
+    }
+
+    /// Like [#resolveTopic], but returns empty instead of failing, and records no denial.
+    public Optional<TopicImage> findTopic(
+            ClusterImage image, RequestedTopic key, RequestContext caller, Operation operation) {
+        var topic =
+                switch (key) {
+                    case RequestedTopic.ByName(var name) -> image.topics().topic(name);
+                    case RequestedTopic.ById(var id) -> image.topics().topic(id);
+                };
+        return topic.filter(
+                found -> allows(caller, operation, found.name()) && !isReadOnly(found, operation));
+    }
+
+    private static boolean isReadOnly(TopicImage topic, Operation operation) {
+        return MODIFYING_OPERATIONS.contains(operation)
+                && TopicNameValidator.isInternal(topic.name());
+    }
+
+    private TopicImage resolveById(
+            ClusterImage image, UUID id, RequestContext caller, Operation operation) {
+        var topic = image.topics().topic(id).orElse(null);
+        if (topic != null) {
+            if (allows(caller, operation, topic.name())) {
+                return topic;
+            }
+            var action = describe(operation, new Resource.Topic(topic.name()));
+            var denial = deny(caller, action, DeniedResource.TOPIC);
+            // Clients retry an unknown id, so a caller that may know the topic gets the cause.
+            if (mayDescribeTopic(caller, topic.name())) {
+                throw denial;
+            }
+        }
+        throw new ApiException(TopicErrors.unknown(id));
     }
 
     private TopicImage resolveByName(
@@ -146,18 +238,24 @@ public final class AccessControl {
         return allows(caller, operation, new Resource.Topic(topic));
     }
 
-    private void require(RequestContext caller, Operation operation, Resource resource) {
-        if (!allows(caller, operation, resource)) {
-            throw denied(caller, operation + " " + describe(resource));
-        }
+    /// Records a denial and returns its error.
+    private ApiException deny(RequestContext caller, String action, DeniedResource resource) {
+        var name = caller.principal().name();
+        denials.record(
+                new AuditEvent(
+                        AuditEvent.Type.DENIED,
+                        name,
+                        caller.host(),
+                        caller.protocol(),
+                        action,
+                        ""));
+        var message =
+                "principal " + MessageSanitizer.quote(name) + " is not authorized to " + action;
+        return new ApiException(resource.addTo(ApiError.of(ErrorReason.ACL_DENIED, message)));
     }
 
-    private static ApiException denied(RequestContext caller, String action) {
-        var principal = MessageSanitizer.quote(caller.principal().name());
-        return new ApiException(
-                ApiError.of(
-                        ErrorReason.ACL_DENIED,
-                        "principal " + principal + " is not authorized to " + action));
+    private static String describe(Operation operation, Resource resource) {
+        return operation + " " + describe(resource);
     }
 
     private static String describe(Resource resource) {

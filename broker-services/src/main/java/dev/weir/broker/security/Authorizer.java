@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security;
 
+import java.util.EnumSet;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /// Decides whether a user may perform an operation on a resource. Every service call consults it at
@@ -28,6 +30,19 @@ public interface Authorizer {
                 name -> allows(caller, new Action(operation, new Resource.Topic(name))));
     }
 
+    /// Returns a value that is equal between two calls only if the caller's permissions have not
+    /// changed in between.
+    default Object permissionsVersion(RequestContext caller) {
+        return "";
+    }
+
+    /// Runs `listener` after each change of permissions. It must not block.
+    ///
+    /// @return the action that removes the listener
+    default Runnable addListener(Runnable listener) {
+        return () -> {};
+    }
+
     /// An operation on a resource.
     record Action(Operation operation, Resource resource) {}
 
@@ -45,7 +60,8 @@ public interface Authorizer {
         ALTER,
         /// Read metadata. An ACL that allows `READ`, `WRITE`, `DELETE` or `ALTER` implies it.
         DESCRIBE,
-        /// Read the state that nodes exchange.
+        /// Act as a broker. No request needs it, because nodes are identified by their
+        /// certificates.
         CLUSTER_ACTION,
         /// Read configuration. An ACL that allows `ALTER_CONFIGS` implies it.
         DESCRIBE_CONFIGS,
@@ -57,6 +73,27 @@ public interface Authorizer {
 
     /// The target of an operation.
     sealed interface Resource {
+
+        /// Returns the operations that Kafka defines for this type of resource (KIP-430).
+        default Set<Operation> operations() {
+            return switch (this) {
+                case Cluster _ ->
+                        EnumSet.complementOf(
+                                EnumSet.of(Operation.READ, Operation.WRITE, Operation.DELETE));
+                case Topic _ ->
+                        EnumSet.complementOf(
+                                EnumSet.of(Operation.CLUSTER_ACTION, Operation.IDEMPOTENT_WRITE));
+                case Group _ ->
+                        EnumSet.of(
+                                Operation.READ,
+                                Operation.DELETE,
+                                Operation.DESCRIBE,
+                                Operation.DESCRIBE_CONFIGS,
+                                Operation.ALTER_CONFIGS);
+                case TransactionalId _ -> EnumSet.of(Operation.WRITE, Operation.DESCRIBE);
+                case User _ -> EnumSet.noneOf(Operation.class);
+            };
+        }
 
         /// The cluster as a whole.
         record Cluster() implements Resource {}

@@ -90,20 +90,18 @@ public final class ClusterStatusService {
         return collector.local().timestamps(positions);
     }
 
-    /// Searches the topics that the caller may describe. Requires `DESCRIBE` on the cluster.
+    /// Searches the topics that the caller may describe.
     public CompletionStage<TopicSearch.Result> topics(
             SearchQuery<TopicSearch.Filter, TopicSearch.Order> query, RequestContext caller) {
-        access.requireCluster(caller, Operation.DESCRIBE);
         var isVisible = access.visibility(caller).topics();
         return collector
                 .latest()
                 .thenApply(status -> TopicSearch.run(query, metadata.image(), status, isVisible));
     }
 
-    /// Searches the groups that the caller may describe. Requires `DESCRIBE` on the cluster.
+    /// Searches the groups that the caller may describe.
     public CompletionStage<SearchQuery.Page<GroupSearch.Row>> groups(
             SearchQuery<GroupSearch.Filter, GroupSearch.Order> query, RequestContext caller) {
-        access.requireCluster(caller, Operation.DESCRIBE);
         return collector
                 .latest()
                 .thenApply(

@@ -41,14 +41,12 @@ record AdminBatch<P, R>(
                 .withDeadline(StreamTimer.nowMs() + Math.max(MIN_TIMEOUT_MS, timeoutMs));
     }
 
-    /// Executes a request that succeeds or fails as a whole, and that needs a permission on the
-    /// cluster.
+    /// Executes a request that succeeds or fails as a whole.
     static <R extends ApiMessage> void executeOnCluster(
             KafkaCall call,
             Supplier<CompletionStage<R>> work,
             Function<KafkaAdminError, R> onError) {
-        new AdminBatch<KafkaCall, R>(
-                        _ -> work.get(), (_, error) -> onError.apply(error.asClusterError()))
+        new AdminBatch<KafkaCall, R>(_ -> work.get(), (_, error) -> onError.apply(error))
                 .executeAndRespond(call, List.of(call), List::getFirst);
     }
 

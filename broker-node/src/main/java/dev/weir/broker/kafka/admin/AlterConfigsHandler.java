@@ -65,8 +65,7 @@ record AlterConfigsHandler(ConfigAdminService configs, KafkaClusterView node) {
                                         .thenApply(_ -> result(resource)),
                         (resource, error) ->
                                 result(resource)
-                                        .setErrorCode(
-                                                error.forResource(resource.resourceType()).code())
+                                        .setErrorCode(error.code())
                                         .setErrorMessage(error.message()))
                 .executeAndRespond(
                         call,
@@ -84,8 +83,7 @@ record AlterConfigsHandler(ConfigAdminService configs, KafkaClusterView node) {
                                         .thenApply(_ -> result(resource)),
                         (resource, error) ->
                                 result(resource)
-                                        .setErrorCode(
-                                                error.forResource(resource.resourceType()).code())
+                                        .setErrorCode(error.code())
                                         .setErrorMessage(error.message()))
                 .executeAndRespond(
                         call, request.resources(), new AlterConfigsResponseData()::setResponses);
@@ -155,7 +153,7 @@ record AlterConfigsHandler(ConfigAdminService configs, KafkaClusterView node) {
                     case Scope.Cluster _ -> Source.CLUSTER;
                 };
         var values = new TreeMap<String, Optional<String>>();
-        node.metadata().view(caller).configs(scope).stream()
+        configs.valuesToAlter(scope, caller).stream()
                 .filter(value -> value.source() == ownSource)
                 .forEach(value -> values.put(value.name(), Optional.empty()));
         for (var change : changes) {
@@ -235,7 +233,7 @@ record AlterConfigsHandler(ConfigAdminService configs, KafkaClusterView node) {
                 changes.stream()
                         .map(Change::operation)
                         .anyMatch(o -> o == Operation.APPEND || o == Operation.SUBTRACT);
-        return isNeeded ? node.metadata().view(caller).configs(scope) : List.of();
+        return isNeeded ? configs.valuesToAlter(scope, caller) : List.of();
     }
 
     /// Returns the Weir key for a Kafka key name. Rejects read-only broker settings.

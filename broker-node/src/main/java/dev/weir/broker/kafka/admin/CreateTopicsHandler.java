@@ -2,6 +2,7 @@
 package dev.weir.broker.kafka.admin;
 
 import dev.weir.broker.admin.AdminServices;
+import dev.weir.broker.admin.EffectiveConfigValue;
 import dev.weir.broker.admin.TopicAdminService.NewTopic;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
@@ -11,6 +12,7 @@ import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.metadata.TopicMetadata;
+import dev.weir.broker.security.RequestContext;
 
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
@@ -84,7 +86,7 @@ record CreateTopicsHandler(AdminServices adminServices, KafkaClusterView node)
         return adminServices
                 .topics()
                 .create(newTopic(topic, configs, request.validateOnly()), caller)
-                .thenApply(created -> result(created.topic(), configs));
+                .thenApply(created -> result(created.topic(), configs, caller));
     }
 
     /// Checks the parts of an assignment that exist only in Kafka's request format.
@@ -130,21 +132,25 @@ record CreateTopicsHandler(AdminServices adminServices, KafkaClusterView node)
         return requested == USE_DEFAULT ? OptionalInt.empty() : OptionalInt.of(requested);
     }
 
-    private CreatableTopicResult result(TopicMetadata topic, Map<String, String> overrides) {
+    private CreatableTopicResult result(
+            TopicMetadata topic, Map<String, String> overrides, RequestContext caller) {
         int replicas = topic.replicationFactor();
-        return new CreatableTopicResult()
-                .setName(topic.name())
-                .setTopicId(KafkaUuids.toKafka(topic.topicId()))
-                .setErrorMessage(null)
-                .setNumPartitions(topic.partitions().size())
-                .setReplicationFactor((short) replicas)
-                .setConfigs(configs(overrides, replicas));
+        var result =
+                new CreatableTopicResult()
+                        .setName(topic.name())
+                        .setTopicId(KafkaUuids.toKafka(topic.topicId()))
+                        .setErrorMessage(null);
+        var values =
+                adminServices.configs().describeNewTopic(topic.name(), overrides, replicas, caller);
+        return values.isEmpty()
+                ? result.setTopicConfigErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code())
+                : result.setNumPartitions(topic.partitions().size())
+                        .setReplicationFactor((short) replicas)
+                        .setConfigs(configs(values.get()));
     }
 
-    private List<CreatableTopicConfigs> configs(Map<String, String> overrides, int replicas) {
-        return DescribeConfigsHandler.ofTopic(
-                        adminServices.configs().describeNewTopic(overrides, replicas))
-                .stream()
+    private static List<CreatableTopicConfigs> configs(List<EffectiveConfigValue> values) {
+        return DescribeConfigsHandler.ofTopic(values).stream()
                 .map(
                         config ->
                                 new CreatableTopicConfigs()

@@ -35,8 +35,7 @@ record DescribeConfigsHandler(KafkaClusterView node)
                                 CompletableFuture.completedStage(describe(resource, request, call)),
                         (resource, error) ->
                                 result(resource)
-                                        .setErrorCode(
-                                                error.forResource(resource.resourceType()).code())
+                                        .setErrorCode(error.code())
                                         .setErrorMessage(error.message()))
                 .executeAndRespond(
                         call,

@@ -27,7 +27,7 @@ record KafkaAdminError(Errors error, String message) {
         var code =
                 error.reason() == ErrorReason.NODE_OVERLOADED
                         ? Errors.REQUEST_TIMED_OUT
-                        : KafkaErrors.of(error.reason());
+                        : KafkaErrors.of(error);
         return new KafkaAdminError(code, error.message());
     }
 
@@ -38,21 +38,6 @@ record KafkaAdminError(Errors error, String message) {
 
     short code() {
         return error.code();
-    }
-
-    /// Returns this error for a request that needs a permission on the cluster instead of a topic.
-    KafkaAdminError asClusterError() {
-        return error == Errors.TOPIC_AUTHORIZATION_FAILED
-                ? new KafkaAdminError(Errors.CLUSTER_AUTHORIZATION_FAILED, message)
-                : this;
-    }
-
-    /// Returns this error for a configuration resource, whose type determines the code of a denial.
-    KafkaAdminError forResource(byte type) {
-        if (type == KafkaConfigResource.GROUP && error == Errors.TOPIC_AUTHORIZATION_FAILED) {
-            return new KafkaAdminError(Errors.GROUP_AUTHORIZATION_FAILED, message);
-        }
-        return type == KafkaConfigResource.BROKER ? asClusterError() : this;
     }
 
     /// Returns this error for a request that only looks topics up, for which an invalid name is

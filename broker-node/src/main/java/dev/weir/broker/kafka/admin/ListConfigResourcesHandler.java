@@ -37,6 +37,13 @@ record ListConfigResourcesHandler(KafkaClusterView node)
     public void handle(ListConfigResourcesRequestData request, KafkaCall call) {
         var response = new ListConfigResourcesResponseData();
         var requested = request.resourceTypes();
+        MetadataView view;
+        try {
+            view = node.metadata().configView(call.caller());
+        } catch (ApiException denied) {
+            call.respond(response.setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code()));
+            return;
+        }
         // Version 0 lists only client metrics resources.
         if (call.version() == 0) {
             call.respond(response);
@@ -44,13 +51,6 @@ record ListConfigResourcesHandler(KafkaClusterView node)
         }
         if (!KNOWN_TYPES.containsAll(requested)) {
             call.respond(response.setErrorCode(Errors.UNSUPPORTED_VERSION.code()));
-            return;
-        }
-        MetadataView view;
-        try {
-            view = node.metadata().clusterView(call.caller());
-        } catch (ApiException denied) {
-            call.respond(response.setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code()));
             return;
         }
         if (requested.isEmpty() || requested.contains(KafkaConfigResource.TOPIC)) {

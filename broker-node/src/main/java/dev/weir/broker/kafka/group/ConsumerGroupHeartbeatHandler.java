@@ -4,7 +4,6 @@ package dev.weir.broker.kafka.group;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.error.Failures;
-import dev.weir.broker.group.GroupApiErrors;
 import dev.weir.broker.group.GroupService;
 import dev.weir.broker.group.core.AssignmentStrategy;
 import dev.weir.broker.group.core.GroupEffect;
@@ -13,6 +12,7 @@ import dev.weir.broker.group.core.MemberClientInfo;
 import dev.weir.broker.group.core.SubscriptionUpdate;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.limits.core.BoundedRegex;
 import dev.weir.broker.limits.core.PatternCompileResult;
@@ -121,8 +121,8 @@ record ConsumerGroupHeartbeatHandler(GroupService groups)
             return Errors.FENCED_INSTANCE_ID;
         }
         if (Failures.unwrap(failure) instanceof ApiException rejection
-                && rejection.error().metadata().containsKey(GroupApiErrors.DENIED_RESOURCE)) {
-            return Errors.TOPIC_AUTHORIZATION_FAILED;
+                && rejection.error().reason() == ErrorReason.ACL_DENIED) {
+            return KafkaErrors.of(rejection.error());
         }
         var error = GroupErrorMapper.of(failure);
         // The group has members that use another protocol.

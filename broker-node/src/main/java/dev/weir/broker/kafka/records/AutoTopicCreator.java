@@ -4,6 +4,9 @@ package dev.weir.broker.kafka.records;
 import dev.weir.broker.admin.TopicAdminService;
 import dev.weir.broker.admin.TopicAdminService.NewTopic;
 import dev.weir.broker.catalog.MetadataView;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.error.Failures;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.mailbox.StreamTimer;
@@ -17,7 +20,10 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 
 /// Creates the missing topics that a `Metadata` request names, if automatic topic creation is
 /// enabled.
@@ -40,24 +46,26 @@ public record AutoTopicCreator(TopicAdminService topics, boolean isEnabled) {
     /// caller may not describe is not created.
     ///
     /// @param names the requested names; `null` for a topic that is requested by id
+    /// @param callback receives the names of the topics that the caller may not create
     void create(
             Collection<@Nullable String> names,
             MetadataView view,
             KafkaCall call,
-            Runnable callback) {
+            Consumer<Set<String>> callback) {
         var missing = isEnabled ? missing(names, view) : List.<String>of();
         if (missing.isEmpty()) {
-            callback.run();
+            callback.accept(Set.of());
             return;
         }
         call.runBlocking(
                 () -> {
                     var caller = call.caller().withDeadline(StreamTimer.nowMs() + TIMEOUT_MS);
+                    Set<String> denied = ConcurrentHashMap.newKeySet();
                     var created =
                             missing.stream()
-                                    .map(name -> create(name, caller))
+                                    .map(name -> create(name, caller, denied))
                                     .toArray(CompletableFuture<?>[]::new);
-                    var _ = CompletableFuture.allOf(created).thenRun(callback);
+                    var _ = CompletableFuture.allOf(created).thenRun(() -> callback.accept(denied));
                 });
     }
 
@@ -71,7 +79,7 @@ public record AutoTopicCreator(TopicAdminService topics, boolean isEnabled) {
                 .toList();
     }
 
-    private CompletableFuture<?> create(String name, RequestContext caller) {
+    private CompletableFuture<?> create(String name, RequestContext caller, Set<String> denied) {
         var newTopic =
                 new NewTopic(name, OptionalInt.empty(), OptionalInt.empty(), Map.of(), false);
         return CompletableFuture.completedFuture(newTopic)
@@ -80,6 +88,10 @@ public record AutoTopicCreator(TopicAdminService topics, boolean isEnabled) {
                         (_, failure) -> {
                             if (failure != null) {
                                 LOG.debug("Failed to auto-create topic {}", name, failure);
+                                if (Failures.unwrap(failure) instanceof ApiException e
+                                        && e.error().reason() == ErrorReason.ACL_DENIED) {
+                                    denied.add(name);
+                                }
                             }
                             return name;
                         });

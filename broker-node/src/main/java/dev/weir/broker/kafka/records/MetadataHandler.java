@@ -67,9 +67,9 @@ public final class MetadataHandler implements KafkaApiHandler<MetadataRequestDat
                     names,
                     node.metadata().view(call.caller()),
                     call,
-                    () -> respondAfterElection(request, call));
+                    notCreatable -> respondAfterElection(request, notCreatable, call));
         } else {
-            respondAfterElection(request, call);
+            respondAfterElection(request, Set.of(), call);
         }
     }
 
@@ -88,11 +88,13 @@ public final class MetadataHandler implements KafkaApiHandler<MetadataRequestDat
         return response;
     }
 
-    private void respondAfterElection(MetadataRequestData request, KafkaCall call) {
-        electionWaiter.awaitLeaders(request, call, () -> respond(request, call));
+    /// @param notCreatable the missing topics that the caller may not create
+    private void respondAfterElection(
+            MetadataRequestData request, Set<String> notCreatable, KafkaCall call) {
+        electionWaiter.awaitLeaders(request, call, () -> respond(request, notCreatable, call));
     }
 
-    private void respond(MetadataRequestData request, KafkaCall call) {
+    private void respond(MetadataRequestData request, Set<String> notCreatable, KafkaCall call) {
         var view = node.metadata().view(call.caller());
         var unfenced = KafkaClusterView.unfenced(view);
         var response =
@@ -121,6 +123,12 @@ public final class MetadataHandler implements KafkaApiHandler<MetadataRequestDat
                     .map(topic -> topic(view, topic, unfenced))
                     .takeWhile(call::tryReserve)
                     .forEach(response.topics()::add);
+        }
+        for (var name : notCreatable) {
+            var topic = response.topics().find(name);
+            if (topic != null && topic.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code()) {
+                topic.setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code());
+            }
         }
         addAuthorizedOperations(request, response, view);
         call.respond(response);

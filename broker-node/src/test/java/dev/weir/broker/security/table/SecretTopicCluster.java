@@ -145,9 +145,12 @@ final class SecretTopicCluster implements AutoCloseable {
                             caller.host(),
                             caller.protocol(),
                             caller.isForwarded()));
-            return principal.equals(ADMIN)
-                    || !(action.resource() instanceof Authorizer.Resource.Topic(var name)
-                            && name.startsWith(SECRET_TEXT));
+            // CREATE on the cluster would allow creating any topic, and so reveal its existence.
+            boolean isDenied =
+                    action.resource() instanceof Authorizer.Resource.Topic(var name)
+                            ? name.startsWith(SECRET_TEXT)
+                            : action.operation() == Authorizer.Operation.CREATE;
+            return principal.equals(ADMIN) || !isDenied;
         };
     }
 
