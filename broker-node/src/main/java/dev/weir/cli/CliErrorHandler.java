@@ -7,6 +7,7 @@ import dev.weir.broker.config.TextEscaper;
 import dev.weir.cli.backup.BackupException;
 import dev.weir.cli.migrate.MigrationException;
 import dev.weir.client.ClientException;
+import dev.weir.client.tls.TlsException;
 import dev.weir.log.LogException;
 import dev.weir.metadata.MetadataException;
 import dev.weir.replica.storage.StorageException;
@@ -89,6 +90,7 @@ final class CliErrorHandler {
             case LogException failure -> text(failure);
             case MigrationException failure -> text(failure);
             case BackupException failure -> text(failure);
+            case TlsException failure -> text(failure);
             case ClientException failure -> text(failure) + " (" + failure.reason() + ")";
             case UncheckedIOException failure ->
                     describeIo(Objects.requireNonNull(failure.getCause()));

@@ -27,6 +27,7 @@ final class ClusterCommand extends Subcommand.Group {
     @Override
     List<Subcommand> subcommands() {
         return List.of(
+                new Subcommand("init", ClusterInitCommand::new),
                 new Subcommand("describe", Describe::new),
                 new Subcommand("health", HealthCommand::new),
                 new Subcommand("upgrade", UpgradeCommand::new),

@@ -141,6 +141,7 @@ public final class Weir extends Subcommand.Group {
                 new Subcommand("explain", ExplainCommand::new),
                 new Subcommand("group", GroupCommand::new),
                 new Subcommand("cluster", ClusterCommand::new),
+                new Subcommand("cert", CertCommand::new),
                 new Subcommand("broker", BrokerCommand::new),
                 new Subcommand("log", LogCommand::new),
                 new Subcommand("discard-history", DiscardHistoryCommand::new),
