@@ -171,6 +171,7 @@ record UpgradeStatus(int featureLevel, List<Node> nodes, Binary binary) {
             case FeatureLevelSet.GROUP_CONFIGS_LEVEL -> "group configurations";
             case FeatureLevelSet.REASSIGNMENT_LEVEL ->
                     "partition reassignment, balancing and decommissioning";
+            case FeatureLevelSet.SECURITY_LEVEL -> "users, ACLs and quotas";
             default -> "the features that the changelog lists for it";
         };
     }

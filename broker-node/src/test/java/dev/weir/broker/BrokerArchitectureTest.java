@@ -79,6 +79,7 @@ class BrokerArchitectureTest {
                         "dev.weir.metadata.image",
                         "dev.weir.metadata.common",
                         "dev.weir.metadata.record",
+                        "dev.weir.metadata.security",
                         "dev.weir.replica.core",
                         "java.lang..",
                         "java.nio",

@@ -73,6 +73,7 @@ class UpgradeCommandTest {
                 image.topics(),
                 image.brokers(),
                 image.configs(),
+                image.security(),
                 image.nextProducerId());
     }
 

@@ -124,6 +124,7 @@ final class SimGroupMetadata {
                         next.topics(),
                         next.brokers(),
                         next.configs(),
+                        next.security(),
                         next.nextProducerId());
         simulation.nodes().forEach(node -> node.deliverImage(latest));
     }

@@ -18,6 +18,7 @@ class MetadataArchitectureTest {
     private static final String ROOT = "dev.weir.metadata";
     private static final String RECORDS = "dev.weir.metadata.record";
     private static final String NAMES = "dev.weir.metadata.common";
+    private static final String SECURITY = "dev.weir.metadata.security";
     private static final String CODEC = "dev.weir.metadata.codec";
     private static final String IMAGE = "dev.weir.metadata.image";
     private static final String CONFIG = "dev.weir.metadata.config";
@@ -75,6 +76,7 @@ class MetadataArchitectureTest {
     @Test
     void namePackageHasNoDependencies() {
         assertDependsOnlyOn(NAMES);
+        assertDependsOnlyOn(SECURITY);
     }
 
     @Test
@@ -204,14 +206,15 @@ class MetadataArchitectureTest {
     }
 
     private static void assertDependsOnlyOn(String packageName, String... others) {
-        var allowed = new String[others.length + 6];
+        var allowed = new String[others.length + 7];
         allowed[0] = packageName;
         allowed[1] = "java.lang..";
         allowed[2] = "java.util..";
         allowed[3] = "org.jspecify.annotations";
         allowed[4] = NAMES;
         allowed[5] = "dev.weir.common";
-        System.arraycopy(others, 0, allowed, 6, others.length);
+        allowed[6] = SECURITY;
+        System.arraycopy(others, 0, allowed, 7, others.length);
         classes()
                 .that()
                 .resideInAPackage(packageName)

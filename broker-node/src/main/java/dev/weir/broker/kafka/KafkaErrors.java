@@ -56,6 +56,8 @@ public final class KafkaErrors {
                     NODE_UNREACHABLE,
                     PARTITION_LIMIT ->
                     Errors.POLICY_VIOLATION;
+            case UNKNOWN_USER -> Errors.RESOURCE_NOT_FOUND;
+            case USER_EXISTS -> Errors.DUPLICATE_RESOURCE;
             case TOPIC_EXISTS -> Errors.TOPIC_ALREADY_EXISTS;
             case OFFSET_OUT_OF_RANGE -> Errors.OFFSET_OUT_OF_RANGE;
             case MESSAGE_TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;

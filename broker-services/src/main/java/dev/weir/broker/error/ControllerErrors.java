@@ -75,7 +75,11 @@ public final class ControllerErrors {
             case QUORUM_AT_RISK -> of(ErrorReason.QUORUM_AT_RISK, rejection);
             case VOTER_NOT_READY -> of(ErrorReason.VOTER_NOT_READY, rejection);
             case VOTER_CHANGE_IN_PROGRESS -> of(ErrorReason.VOTER_CHANGE_IN_PROGRESS, rejection);
-            case STALE_PARTITION_EPOCH,
+            case USER_EXISTS -> of(ErrorReason.USER_EXISTS, rejection);
+            case UNKNOWN_USER -> of(ErrorReason.UNKNOWN_USER, rejection);
+            case INVALID_SECURITY_CHANGE,
+                    SECURITY_LIMIT_EXCEEDED,
+                    STALE_PARTITION_EPOCH,
                     INELIGIBLE_REPLICA,
                     WRONG_DIRECTORY,
                     DUPLICATE_NODE_ID,

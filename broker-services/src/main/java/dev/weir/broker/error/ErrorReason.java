@@ -71,6 +71,14 @@ public enum ErrorReason {
             Retry.NO,
             "The metadata quorum has no voter with this node ID and directory ID.",
             "List the voters with `weir cluster quorum`."),
+    UNKNOWN_USER(
+            Retry.NO,
+            "No user with this name has a password.",
+            "List the users with `weir user list`."),
+    USER_EXISTS(
+            Retry.NO,
+            "A user with this name already has a password.",
+            "Change it with `weir user set-password`."),
     VOTER_EXISTS(
             Retry.NO,
             "The node is already a voter of the metadata quorum, with a different directory ID.",

@@ -29,10 +29,12 @@ public final class StatusCodes {
                     UNKNOWN_TOPIC_ID,
                     UNKNOWN_BROKER,
                     UNKNOWN_VOTER,
+                    UNKNOWN_USER,
                     UNKNOWN_GROUP,
                     UNKNOWN_MEMBER ->
                     Status.Code.NOT_FOUND;
-            case VOTER_EXISTS, TOPIC_EXISTS, INSTANCE_ID_IN_USE -> Status.Code.ALREADY_EXISTS;
+            case VOTER_EXISTS, USER_EXISTS, TOPIC_EXISTS, INSTANCE_ID_IN_USE ->
+                    Status.Code.ALREADY_EXISTS;
             case QUORUM_AT_RISK,
                     VOTER_NOT_READY,
                     BROKER_IN_USE,

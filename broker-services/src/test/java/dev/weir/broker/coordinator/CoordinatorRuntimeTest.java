@@ -421,6 +421,7 @@ class CoordinatorRuntimeTest {
                         next.topics(),
                         next.brokers(),
                         next.configs(),
+                        next.security(),
                         next.nextProducerId());
         runtime.onSnapshot(environment.image);
         environment.runFor(0);

@@ -224,6 +224,7 @@ class ReplicaAssignmentApplierTest {
                 image.topics(),
                 image.brokers(),
                 image.configs(),
+                image.security(),
                 image.nextProducerId());
     }
 

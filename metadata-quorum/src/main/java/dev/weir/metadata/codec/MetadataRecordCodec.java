@@ -24,11 +24,15 @@ import dev.weir.metadata.record.ProducerIdsAllocated;
 import dev.weir.metadata.record.RecordsDeleted;
 import dev.weir.metadata.record.ReplicaDirectoryChanged;
 import dev.weir.metadata.record.ReplicasChanged;
+import dev.weir.metadata.record.SecurityRecord;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
+import dev.weir.metadata.security.QuotaEntity;
+import dev.weir.metadata.security.QuotaKey;
 import dev.weir.metadata.v1.BrokerRef;
 import dev.weir.metadata.v1.DirectoryRef;
 import dev.weir.metadata.v1.Envelope;
+import dev.weir.metadata.v1.QuotaEntry;
 
 /// Converts a metadata record to and from its protobuf envelope, which holds the record's type,
 /// version and body.
@@ -151,7 +155,43 @@ public final class MetadataRecordCodec {
                                     .setDirectoryId(bytes(directoryId))
                                     .setMembership(membership.name())
                                     .build());
+            case SecurityRecord change -> encodeSecurity(change);
         };
+    }
+
+    private static Envelope encodeSecurity(SecurityRecord record) {
+        return switch (record) {
+            case SecurityRecord.CredentialSet(var user, var algorithm, var verifier) ->
+                    envelope(
+                            MetadataRecordType.CREDENTIAL_SET,
+                            dev.weir.metadata.v1.CredentialSet.newBuilder()
+                                    .setUser(user)
+                                    .setVerifier(SecurityProtoConverter.proto(algorithm, verifier))
+                                    .build());
+            case SecurityRecord.CredentialRemoved(var user, var algorithm) ->
+                    envelope(
+                            MetadataRecordType.CREDENTIAL_REMOVED,
+                            dev.weir.metadata.v1.CredentialRemoved.newBuilder()
+                                    .setUser(user)
+                                    .setAlgorithm(algorithm.name())
+                                    .build());
+            case SecurityRecord.AclCreated(var acl) ->
+                    envelope(MetadataRecordType.ACL_CREATED, SecurityProtoConverter.proto(acl));
+            case SecurityRecord.AclDeleted(var acl) ->
+                    envelope(MetadataRecordType.ACL_DELETED, SecurityProtoConverter.proto(acl));
+            case SecurityRecord.QuotaSet(var entity, var key, var value) ->
+                    envelope(
+                            MetadataRecordType.QUOTA_SET,
+                            quota(entity, key).setValue(value).build());
+            case SecurityRecord.QuotaRemoved(var entity, var key) ->
+                    envelope(MetadataRecordType.QUOTA_REMOVED, quota(entity, key).build());
+        };
+    }
+
+    private static QuotaEntry.Builder quota(QuotaEntity entity, QuotaKey key) {
+        return QuotaEntry.newBuilder()
+                .setEntity(SecurityProtoConverter.proto(entity))
+                .setKey(key.name());
     }
 
     /// Decodes the record in an envelope.

@@ -26,10 +26,16 @@ import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.ProducerIdsAllocated;
 import dev.weir.metadata.record.ReplicaDirectoryChanged;
 import dev.weir.metadata.record.ReplicasChanged;
+import dev.weir.metadata.record.SecurityRecord;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
+import dev.weir.metadata.security.Acl;
+import dev.weir.metadata.security.QuotaKey;
+import dev.weir.metadata.security.ScramAlgorithm;
+import dev.weir.metadata.v1.AclEntry;
 import dev.weir.metadata.v1.BrokerRef;
 import dev.weir.metadata.v1.DirectoryRef;
+import dev.weir.metadata.v1.QuotaEntry;
 
 /// Decodes and validates the protobuf body of a metadata record whose type is known.
 final class MetadataRecordDecoder {
@@ -106,6 +112,12 @@ final class MetadataRecordDecoder {
                             id(proto.getDirectoryId()),
                             BrokerMembership.valueOf(proto.getMembership()));
                 }
+                case CREDENTIAL_SET -> credentialSet(body);
+                case CREDENTIAL_REMOVED -> credentialRemoved(body);
+                case ACL_CREATED -> new SecurityRecord.AclCreated(acl(body));
+                case ACL_DELETED -> new SecurityRecord.AclDeleted(acl(body));
+                case QUOTA_SET, QUOTA_REMOVED ->
+                        quotaRecord(type, parse(QuotaEntry.parser(), body));
             };
         } catch (IllegalArgumentException | ArithmeticException e) {
             throw new MalformedMetadataException(type + ": " + e.getMessage(), e);
@@ -131,6 +143,32 @@ final class MetadataRecordDecoder {
                 id(proto.getDirectoryId()));
     }
 
+    private static MetadataRecord credentialSet(ByteString body) {
+        var proto = parse(dev.weir.metadata.v1.CredentialSet.parser(), body);
+        return new SecurityRecord.CredentialSet(
+                proto.getUser(),
+                ScramAlgorithm.valueOf(proto.getVerifier().getAlgorithm()),
+                SecurityProtoConverter.verifier(proto.getVerifier()));
+    }
+
+    private static MetadataRecord credentialRemoved(ByteString body) {
+        var proto = parse(dev.weir.metadata.v1.CredentialRemoved.parser(), body);
+        return new SecurityRecord.CredentialRemoved(
+                proto.getUser(), ScramAlgorithm.valueOf(proto.getAlgorithm()));
+    }
+
+    private static Acl acl(ByteString body) {
+        return SecurityProtoConverter.acl(parse(AclEntry.parser(), body));
+    }
+
+    private static MetadataRecord quotaRecord(MetadataRecordType type, QuotaEntry proto) {
+        var entity = SecurityProtoConverter.entity(proto.getEntity());
+        var key = QuotaKey.valueOf(proto.getKey());
+        return type == MetadataRecordType.QUOTA_SET
+                ? new SecurityRecord.QuotaSet(entity, key, proto.getValue())
+                : new SecurityRecord.QuotaRemoved(entity, key);
+    }
+
     private static MetadataRecord brokerRecord(MetadataRecordType type, BrokerRef proto) {
         var nodeId = proto.getNodeId();
         var number = proto.getRegistrationNumber();
@@ -154,7 +192,13 @@ final class MetadataRecordDecoder {
                     PRODUCER_IDS_ALLOCATED,
                     RECORDS_DELETED,
                     REPLICAS_CHANGED,
-                    BROKER_MEMBERSHIP_CHANGED ->
+                    BROKER_MEMBERSHIP_CHANGED,
+                    CREDENTIAL_SET,
+                    CREDENTIAL_REMOVED,
+                    ACL_CREATED,
+                    ACL_DELETED,
+                    QUOTA_SET,
+                    QUOTA_REMOVED ->
                     throw new IllegalStateException(
                             "the body of record type " + type + " is not a broker reference");
         };

@@ -27,7 +27,13 @@ public enum MetadataRecordType {
     PRODUCER_IDS_ALLOCATED(17),
     RECORDS_DELETED(18),
     REPLICAS_CHANGED(19),
-    BROKER_MEMBERSHIP_CHANGED(20);
+    BROKER_MEMBERSHIP_CHANGED(20),
+    CREDENTIAL_SET(21),
+    CREDENTIAL_REMOVED(22),
+    ACL_CREATED(23),
+    ACL_DELETED(24),
+    QUOTA_SET(25),
+    QUOTA_REMOVED(26);
 
     /// The version of every record type so far.
     static final int VERSION = 0;

@@ -26,6 +26,7 @@ import java.util.Optional;
 /// @param activation identifies the controller activation whose batches are accepted
 /// @param features the feature levels, sorted by name
 /// @param configs the dynamic configuration
+/// @param security the users, ACLs and quotas
 /// @param nextProducerId the lowest producer id that has never been allocated
 public record ClusterImage(
         long offset,
@@ -34,6 +35,7 @@ public record ClusterImage(
         TopicsImage topics,
         BrokersImage brokers,
         ConfigsImage configs,
+        SecurityImage security,
         long nextProducerId) {
 
     /// The image before the first entry.
@@ -45,6 +47,7 @@ public record ClusterImage(
                     TopicsImage.EMPTY,
                     BrokersImage.EMPTY,
                     ConfigsImage.EMPTY,
+                    SecurityImage.EMPTY,
                     0);
 
     /// Applies one log entry, or skips it if the controller did not base it on this image (ADR
@@ -97,7 +100,7 @@ public record ClusterImage(
     /// Returns this image with other configuration values, to evaluate a change before it is made.
     public ClusterImage withConfigs(ConfigsImage other) {
         return new ClusterImage(
-                offset, activation, features, topics, brokers, other, nextProducerId);
+                offset, activation, features, topics, brokers, other, security, nextProducerId);
     }
 
     private Optional<SkipReason> fence(MetadataBatch batch, long term) {

@@ -25,6 +25,7 @@ import dev.weir.metadata.record.ProducerIdsAllocated;
 import dev.weir.metadata.record.RecordsDeleted;
 import dev.weir.metadata.record.ReplicaDirectoryChanged;
 import dev.weir.metadata.record.ReplicasChanged;
+import dev.weir.metadata.record.SecurityRecord;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
 
@@ -59,6 +60,7 @@ final class ImageBuilder {
     private long lastRegistrationNumber;
     private PSortedMap<Integer, BrokerMembershipChanged> memberships;
     private PSortedMap<ConfigScope, PSortedMap<String, String>> configs;
+    private SecurityImage security;
     private long nextProducerId;
 
     private final TreeSet<UUID> createdTopics = new TreeSet<>();
@@ -78,6 +80,7 @@ final class ImageBuilder {
         memberships = before.brokers().memberships();
         lastRegistrationNumber = before.brokers().lastRegistrationNumber();
         configs = before.configs().byScope();
+        security = before.security();
         nextProducerId = before.nextProducerId();
     }
 
@@ -111,6 +114,7 @@ final class ImageBuilder {
             case RecordsDeleted deleted -> deleteRecords(deleted);
             case ReplicasChanged changed -> changeReplicas(changed);
             case BrokerMembershipChanged changed -> changeMembership(changed);
+            case SecurityRecord change -> security = security.with(change);
         }
     }
 
@@ -123,6 +127,7 @@ final class ImageBuilder {
                 new TopicsImage(topics, topicNames, partitionCount, reassigning),
                 new BrokersImage(brokers, lastRegistrationNumber, memberships),
                 new ConfigsImage(configs),
+                security,
                 nextProducerId);
     }
 

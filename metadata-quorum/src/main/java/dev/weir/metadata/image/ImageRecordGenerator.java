@@ -19,8 +19,8 @@ import java.util.List;
 /// writing snapshots.
 ///
 /// The order is fixed: features, brokers (by registration number, as replay requires), memberships,
-/// topics with their partitions, and configuration. The offset, activation, next producer id and
-/// last registration number are stored in the snapshot header instead.
+/// topics with their partitions, configuration, users, ACLs and quotas. The offset, activation,
+/// next producer id and last registration number are stored in the snapshot header instead.
 final class ImageRecordGenerator {
 
     private ImageRecordGenerator() {}
@@ -41,6 +41,7 @@ final class ImageRecordGenerator {
                                 values.forEach(
                                         (key, value) ->
                                                 records.add(new ConfigSet(scope, key, value))));
+        records.addAll(image.security().toRecords());
         return records;
     }
 

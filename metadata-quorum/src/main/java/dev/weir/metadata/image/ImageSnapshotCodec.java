@@ -151,6 +151,7 @@ public final class ImageSnapshotCodec {
                         header.getLastRegistrationNumber(),
                         image.brokers().memberships()),
                 image.configs(),
+                image.security(),
                 header.getNextProducerId());
     }
 

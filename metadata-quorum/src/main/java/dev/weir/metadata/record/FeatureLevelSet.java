@@ -23,8 +23,11 @@ public record FeatureLevelSet(String feature, int level) implements MetadataReco
     /// [BrokerMembershipChanged].
     public static final int REASSIGNMENT_LEVEL = 3;
 
+    /// The level from which the metadata may contain users, ACLs and quotas ([SecurityRecord]).
+    public static final int SECURITY_LEVEL = 4;
+
     /// The highest level that this build supports, and the level of a new cluster.
-    public static final int MAX_WEIR_VERSION_LEVEL = REASSIGNMENT_LEVEL;
+    public static final int MAX_WEIR_VERSION_LEVEL = SECURITY_LEVEL;
 
     public FeatureLevelSet {
         ArgumentChecks.notEmpty(feature, "feature");

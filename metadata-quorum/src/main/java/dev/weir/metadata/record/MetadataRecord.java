@@ -26,4 +26,5 @@ public sealed interface MetadataRecord
                 ProducerIdsAllocated,
                 RecordsDeleted,
                 ReplicasChanged,
-                BrokerMembershipChanged {}
+                BrokerMembershipChanged,
+                SecurityRecord {}

@@ -21,6 +21,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /// Checks the encoding of metadata records against golden bytes, and that malformed batches are
 /// rejected.
@@ -62,7 +63,14 @@ class MetadataBatchFormatTest {
                 .forEach(record -> covered.add(record.getClass().getSimpleName()));
 
         // Then
-        assertThat(Arrays.stream(MetadataRecord.class.getPermittedSubclasses()))
+        assertThat(
+                        Arrays.stream(MetadataRecord.class.getPermittedSubclasses())
+                                .flatMap(
+                                        type ->
+                                                type.isSealed()
+                                                        ? Arrays.stream(
+                                                                type.getPermittedSubclasses())
+                                                        : Stream.of(type)))
                 .extracting(Class::getSimpleName)
                 .containsExactlyInAnyOrderElementsOf(covered);
         assertThat(MetadataRecordType.values()).hasSize(covered.size());
@@ -217,6 +225,12 @@ class MetadataBatchFormatTest {
                         + "000033330000000000004444000000000000555500000000000066660000000000003333"
                         + "0000000000004444000000000000333300000000000044442a1208031007180922020301"
                         + "2a0102320104380138014203040105",
-                    "08141a25080b1210000000000000333300000000000044441a0f4445434f4d4d49535349"
+                    "08141a25080b1210000000000000333300000000000044441a0f4445434f4d4d49535349",
+                    "08151a1e0a05616c69636512150a075348415f3531321201011880202201022a0103",
+                    "08161a0e0a03626f6212075348415f323536",
+                    "08171a380a0547524f5550120850524546495845441a03617070220a557365723a616c6963652a0831302e302e302e313204524541443a0444454e59",
+                    "08181a380a0547524f5550120850524546495845441a03617070220a557365723a616c6963652a0831302e302e302e313204524541443a0444454e59",
+                    "08191a280a091205616c69636518011212524551554553545f50455243454e54414745190000000000002940",
+                    "081a1a1b0a0522036170701212434f4e53554d45525f425954455f52415445"
                             + "4f4e494e47");
 }

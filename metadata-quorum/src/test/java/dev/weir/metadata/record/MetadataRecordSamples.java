@@ -4,6 +4,15 @@ package dev.weir.metadata.record;
 import dev.weir.common.DeletionBoundary;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.common.Endpoint;
+import dev.weir.metadata.security.Acl;
+import dev.weir.metadata.security.AclOperation;
+import dev.weir.metadata.security.AclPatternType;
+import dev.weir.metadata.security.AclPermission;
+import dev.weir.metadata.security.AclResourceType;
+import dev.weir.metadata.security.QuotaEntity;
+import dev.weir.metadata.security.QuotaKey;
+import dev.weir.metadata.security.ScramAlgorithm;
+import dev.weir.metadata.security.ScramVerifier;
 
 import java.util.List;
 import java.util.Optional;
@@ -17,6 +26,16 @@ public final class MetadataRecordSamples {
     public static final UUID DIRECTORY = new UUID(0x3333, 0x4444);
     public static final UUID OTHER_DIRECTORY = new UUID(0x5555, 0x6666);
     public static final UUID INCARNATION = new UUID(0x7777, 0x8888);
+
+    private static final Acl ACL =
+            new Acl(
+                    AclResourceType.GROUP,
+                    AclPatternType.PREFIXED,
+                    "app",
+                    "User:alice",
+                    "10.0.0.1",
+                    AclOperation.READ,
+                    AclPermission.DENY);
 
     private MetadataRecordSamples() {}
 
@@ -77,6 +96,20 @@ public final class MetadataRecordSamples {
                                 .replicationFactor(3)
                                 .targetReplicas(List.of(4, 1, 5))
                                 .build()),
-                new BrokerMembershipChanged(11, DIRECTORY, BrokerMembership.DECOMMISSIONING));
+                new BrokerMembershipChanged(11, DIRECTORY, BrokerMembership.DECOMMISSIONING),
+                new SecurityRecord.CredentialSet(
+                        "alice",
+                        ScramAlgorithm.SHA_512,
+                        new ScramVerifier(new byte[] {1}, 4_096, new byte[] {2}, new byte[] {3})),
+                new SecurityRecord.CredentialRemoved("bob", ScramAlgorithm.SHA_256),
+                new SecurityRecord.AclCreated(ACL),
+                new SecurityRecord.AclDeleted(ACL),
+                new SecurityRecord.QuotaSet(
+                        new QuotaEntity(new QuotaEntity.Named("alice"), QuotaEntity.DEFAULT),
+                        QuotaKey.REQUEST_PERCENTAGE,
+                        12.5),
+                new SecurityRecord.QuotaRemoved(
+                        new QuotaEntity(QuotaEntity.ABSENT, new QuotaEntity.Named("app")),
+                        QuotaKey.CONSUMER_BYTE_RATE));
     }
 }

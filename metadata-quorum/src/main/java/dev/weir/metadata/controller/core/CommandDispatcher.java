@@ -48,6 +48,8 @@ final class CommandDispatcher {
                     MembershipDecider.decide(change, context);
             case ControllerCommand.FinalizeUpgrade upgrade ->
                     FinalizeUpgradeDecider.decide(upgrade, context);
+            case ControllerCommand.SecurityCommand change ->
+                    SecurityDecider.decide(change, context.image());
             case ControllerCommand.VoterCommand voters ->
                     throw new IllegalStateException(
                             "voter changes must be handled by the event loop, not the controller"

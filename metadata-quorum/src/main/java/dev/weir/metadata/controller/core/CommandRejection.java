@@ -82,6 +82,14 @@ public record CommandRejection(Code code, String message) {
         /// The registering node was decommissioned.
         NODE_DECOMMISSIONED,
 
+        /// A user with this name already exists.
+        USER_EXISTS,
+        /// The user does not exist, or has no verifier for the mechanism.
+        UNKNOWN_USER,
+        /// A user, an ACL or a quota is invalid.
+        INVALID_SECURITY_CHANGE,
+        /// The cluster has the maximum number of users, ACLs or quota entities.
+        SECURITY_LIMIT_EXCEEDED,
         /// The controller cannot process the command now, for example because too many are queued.
         /// The caller should retry later.
         BUSY

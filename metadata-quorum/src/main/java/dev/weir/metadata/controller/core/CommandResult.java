@@ -4,8 +4,10 @@ package dev.weir.metadata.controller.core;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.QuorumVoter;
+import dev.weir.metadata.security.Acl;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedSet;
 import java.util.UUID;
 
@@ -69,6 +71,16 @@ public sealed interface CommandResult {
     ///   omitted if its leader epoch has changed, it no longer exists, or the metadata batch was
     ///   full.
     record Deleted(SortedSet<TopicIdPartition> partitions) implements CommandResult {}
+
+    /// The outcome of each item of a command whose items succeed or fail separately.
+    ///
+    /// @param rejections in the order of the items; empty for an item that is now in effect
+    record ItemResults(List<Optional<CommandRejection>> rejections) implements CommandResult {}
+
+    /// The result of deleting ACLs.
+    ///
+    /// @param hasMore whether further ACLs match, for which the caller must repeat the command
+    record AclsDeleted(List<Acl> acls, boolean hasMore) implements CommandResult {}
 
     /// The voters of the metadata quorum after a voter change.
     ///

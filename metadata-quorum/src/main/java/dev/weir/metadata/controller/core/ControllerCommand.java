@@ -8,6 +8,10 @@ import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.QuorumVoter;
+import dev.weir.metadata.security.Acl;
+import dev.weir.metadata.security.AclFilter;
+import dev.weir.metadata.security.QuotaChange;
+import dev.weir.metadata.security.UserChange;
 
 import java.util.List;
 import java.util.Optional;
@@ -45,6 +49,9 @@ public sealed interface ControllerCommand {
             case CreateTopic create -> create.validateOnly();
             case AlterTopic alter -> alter.validateOnly();
             case AlterConfigs alter -> alter.validateOnly();
+            case SecurityCommand.CreateAcls _, SecurityCommand.AlterQuotas _ -> true;
+            case SecurityCommand.AlterUsers(var changes) ->
+                    changes.stream().allMatch(UserChange::isIdempotent);
             case Attributed(var command, _) -> command.isIdempotent();
             case DeleteTopic _,
                     RegisterBroker _,
@@ -53,6 +60,7 @@ public sealed interface ControllerCommand {
                     ConfirmFsync _,
                     ReportIncompleteLeader _,
                     ElectLeaders _,
+                    SecurityCommand.DeleteAcls _,
                     RemoveVoter _ ->
                     false;
         };
@@ -400,6 +408,33 @@ public sealed interface ControllerCommand {
     ///
     /// @param validateOnly whether to validate the command without changing anything
     record FinalizeUpgrade(int level, boolean validateOnly) implements ControllerCommand {}
+
+    /// A change to users, ACLs or quotas. Its items succeed or fail separately, and those that
+    /// succeed are committed in one batch. The limits on the number of items keep that batch within
+    /// its maximum size even with the longest names.
+    sealed interface SecurityCommand extends ControllerCommand {
+        /// The maximum number of ACLs that one command creates or deletes.
+        int MAX_ACLS = 250;
+
+        /// The maximum number of users, quota entities or filters in one command.
+        int MAX_ITEMS = 64;
+
+        /// Changes the password verifiers of users. The result is [CommandResult.ItemResults].
+        record AlterUsers(List<UserChange> changes) implements SecurityCommand {}
+
+        /// Creates ACLs. One that exists already succeeds. The result is
+        /// [CommandResult.ItemResults].
+        record CreateAcls(List<Acl> acls) implements SecurityCommand {}
+
+        /// Deletes the ACLs that match any filter. The result is [CommandResult.AclsDeleted].
+        record DeleteAcls(List<AclFilter> filters) implements SecurityCommand {}
+
+        /// Changes quotas. The result is [CommandResult.ItemResults].
+        ///
+        /// @param validateOnly whether to validate the command without changing anything
+        record AlterQuotas(List<QuotaChange> changes, boolean validateOnly)
+                implements SecurityCommand {}
+    }
 
     /// A change to the set of quorum voters. It is executed as a Raft configuration change rather
     /// than with metadata records, so it never reaches the controller core. The result is

@@ -76,6 +76,7 @@ public final class RecoveredImage {
                 next.topics(),
                 brokers,
                 next.configs(),
+                next.security(),
                 next.nextProducerId());
     }
 

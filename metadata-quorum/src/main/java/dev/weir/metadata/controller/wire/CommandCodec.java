@@ -137,6 +137,7 @@ public final class CommandCodec {
                             FinalizeUpgrade.newBuilder()
                                     .setLevel(level)
                                     .setValidateOnly(validateOnly));
+            case ControllerCommand.SecurityCommand c -> SecurityCommandCodec.message(c);
             case ControllerCommand.AddVoter(var voter) -> message.setAddVoter(proto(voter));
             case ControllerCommand.ReplaceVoters change -> message.setReplaceVoters(voters(change));
             case ControllerCommand.RemoveVoter(var node, var directory) ->
@@ -204,6 +205,10 @@ public final class CommandCodec {
                     new ControllerCommand.RemoveVoter(
                             node(message.getRemoveVoter().getNodeId()),
                             id(message.getRemoveVoter().getDirectoryId()));
+            case ALTER_USERS -> SecurityCommandCodec.alterUsers(message.getAlterUsers());
+            case CREATE_ACLS -> SecurityCommandCodec.createAcls(message.getCreateAcls());
+            case DELETE_ACLS -> SecurityCommandCodec.deleteAcls(message.getDeleteAcls());
+            case ALTER_QUOTAS -> SecurityCommandCodec.alterQuotas(message.getAlterQuotas());
             case COMMAND_NOT_SET -> throw new IllegalArgumentException("the command is empty");
         };
     }

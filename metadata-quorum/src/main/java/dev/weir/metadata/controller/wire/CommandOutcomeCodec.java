@@ -13,6 +13,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.MalformedMetadataException;
 import dev.weir.metadata.codec.MetadataProtoConverter;
+import dev.weir.metadata.codec.SecurityProtoConverter;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandRejection;
 import dev.weir.metadata.controller.core.CommandResult;
@@ -20,7 +21,10 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.v1.Committed;
 import dev.weir.metadata.v1.CreateTopicResult;
+import dev.weir.metadata.v1.DeleteAclsResult;
 import dev.weir.metadata.v1.DeleteTopicResult;
+import dev.weir.metadata.v1.ItemResult;
+import dev.weir.metadata.v1.ItemResults;
 import dev.weir.metadata.v1.NotController;
 import dev.weir.metadata.v1.Outcome;
 import dev.weir.metadata.v1.ProducerIdsAllocated;
@@ -30,6 +34,7 @@ import dev.weir.metadata.v1.TopicPartitions;
 
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 
@@ -64,11 +69,7 @@ public final class CommandOutcomeCodec {
             case CommandOutcome.Committed(var result, var offset) ->
                     message.setCommitted(message(result).setMetadataOffset(offset));
             case CommandOutcome.Rejected(var rejection, var offset) ->
-                    message.setRejected(
-                            Rejected.newBuilder()
-                                    .setCode(rejection.code().name())
-                                    .setMessage(rejection.message())
-                                    .setMetadataOffset(offset));
+                    message.setRejected(rejected(rejection).setMetadataOffset(offset));
             case CommandOutcome.NotController(var hint) -> {
                 var notController = NotController.newBuilder();
                 hint.ifPresent(notController::setLeaderHint);
@@ -89,7 +90,7 @@ public final class CommandOutcomeCodec {
             case REJECTED -> {
                 var rejected = message.getRejected();
                 yield new CommandOutcome.Rejected(
-                        new CommandRejection(code(rejected.getCode()), rejected.getMessage()),
+                        rejection(rejected),
                         nonNegative(rejected.getMetadataOffset(), "metadata offset"));
             }
             case NOT_CONTROLLER -> {
@@ -104,6 +105,22 @@ public final class CommandOutcomeCodec {
                     throw new IllegalArgumentException(
                             "the controller's response has no outcome that this version supports");
         };
+    }
+
+    private static Rejected.Builder rejected(CommandRejection rejection) {
+        return Rejected.newBuilder()
+                .setCode(rejection.code().name())
+                .setMessage(rejection.message());
+    }
+
+    private static CommandRejection rejection(Rejected message) {
+        return new CommandRejection(code(message.getCode()), message.getMessage());
+    }
+
+    private static ItemResult item(Optional<CommandRejection> rejection) {
+        var message = ItemResult.newBuilder();
+        rejection.map(CommandOutcomeCodec::rejected).ifPresent(message::setRejected);
+        return message.build();
     }
 
     /// Parses a rejection code, mapping an unknown code from a newer controller to
@@ -144,6 +161,21 @@ public final class CommandOutcomeCodec {
                     message.setElected(topicPartitions(changed));
             case CommandResult.Deleted(var partitions) ->
                     message.setDeleted(topicPartitions(partitions));
+            case CommandResult.ItemResults(var rejections) ->
+                    message.setItemResults(
+                            ItemResults.newBuilder()
+                                    .addAllItems(
+                                            rejections.stream()
+                                                    .map(CommandOutcomeCodec::item)
+                                                    .toList()));
+            case CommandResult.AclsDeleted(var acls, var hasMore) ->
+                    message.setAclsDeleted(
+                            DeleteAclsResult.newBuilder()
+                                    .addAllAcls(
+                                            acls.stream()
+                                                    .map(SecurityProtoConverter::proto)
+                                                    .toList())
+                                    .setHasMore(hasMore));
             case CommandResult.VotersUpdated(var voters) ->
                     message.setCurrentVoters(
                             QuorumVoters.newBuilder()
@@ -188,6 +220,22 @@ public final class CommandOutcomeCodec {
                             message.getCurrentVoters().getVotersList().stream()
                                     .map(MetadataProtoConverter::voter)
                                     .toList());
+            case ITEM_RESULTS ->
+                    new CommandResult.ItemResults(
+                            message.getItemResults().getItemsList().stream()
+                                    .map(
+                                            item ->
+                                                    item.hasRejected()
+                                                            ? Optional.of(
+                                                                    rejection(item.getRejected()))
+                                                            : Optional.<CommandRejection>empty())
+                                    .toList());
+            case ACLS_DELETED ->
+                    new CommandResult.AclsDeleted(
+                            message.getAclsDeleted().getAclsList().stream()
+                                    .map(SecurityProtoConverter::acl)
+                                    .toList(),
+                            message.getAclsDeleted().getHasMore());
             case RESULT_NOT_SET ->
                     throw new IllegalArgumentException(
                             "the controller's response has no result that this version supports");

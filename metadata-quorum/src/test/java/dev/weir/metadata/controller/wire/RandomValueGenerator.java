@@ -5,6 +5,7 @@ import dev.weir.common.DeletionBoundary;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.PartitionState;
+import dev.weir.metadata.security.ScramVerifier;
 
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
@@ -61,6 +62,12 @@ final class RandomValueGenerator {
         }
         if (raw == long.class) {
             return random.nextLong(Long.MAX_VALUE);
+        }
+        if (raw == Double.class) {
+            return random.nextDouble();
+        }
+        if (raw == ScramVerifier.class) {
+            return new ScramVerifier(bytes(), random.nextInt(20_000), bytes(), bytes());
         }
         if (raw == boolean.class) {
             return random.nextBoolean();
@@ -140,6 +147,12 @@ final class RandomValueGenerator {
                 .uncleanEpoch(random.nextInt(leaderEpoch + 1))
                 .deleted((DeletionBoundary) value(DeletionBoundary.class))
                 .build();
+    }
+
+    private byte[] bytes() {
+        var bytes = new byte[1 + random.nextInt(64)];
+        random.nextBytes(bytes);
+        return bytes;
     }
 
     private <T> T any(List<T> values) {

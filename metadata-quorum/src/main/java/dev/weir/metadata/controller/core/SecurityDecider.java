@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.controller.core;
+
+import dev.weir.metadata.controller.core.CommandRejection.Code;
+import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.SecurityImage;
+import dev.weir.metadata.record.FeatureLevelSet;
+import dev.weir.metadata.record.MetadataRecord;
+import dev.weir.metadata.record.SecurityRecord;
+import dev.weir.metadata.security.Acl;
+import dev.weir.metadata.security.AclFilter;
+import dev.weir.metadata.security.AclPermission;
+import dev.weir.metadata.security.QuotaChange;
+import dev.weir.metadata.security.ScramAlgorithm;
+import dev.weir.metadata.security.SecurityValidator;
+import dev.weir.metadata.security.UserChange;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/// Handles a [SecurityCommand]. Each item is checked against the state that the items before it
+/// leave, and an item that changes nothing writes no record. An instance serves one command.
+final class SecurityDecider {
+    /// The maximum number of users, of ACLs, and of quota entities in a cluster. Every node holds
+    /// all of them in memory.
+    static final int MAX_ENTRIES = 100_000;
+
+    private final List<MetadataRecord> records = new ArrayList<>();
+    private SecurityImage security;
+
+    private SecurityDecider(SecurityImage security) {
+        this.security = security;
+    }
+
+    static ControllerDecision decide(SecurityCommand command, ClusterImage image) {
+        var tooLow =
+                FeatureGate.require(
+                        image, FeatureLevelSet.SECURITY_LEVEL, "changing users, ACLs or quotas");
+        if (tooLow.isPresent()) {
+            return new ControllerDecision.Reject(tooLow.get());
+        }
+        var decider = new SecurityDecider(image.security());
+        return switch (command) {
+            case SecurityCommand.AlterUsers(var changes) ->
+                    decider.each(changes, SecurityCommand.MAX_ITEMS, decider::alterUser, false);
+            case SecurityCommand.CreateAcls(var acls) ->
+                    decider.each(acls, SecurityCommand.MAX_ACLS, decider::createAcl, false);
+            case SecurityCommand.AlterQuotas(var changes, var validateOnly) ->
+                    decider.each(
+                            changes, SecurityCommand.MAX_ITEMS, decider::alterQuota, validateOnly);
+            case SecurityCommand.DeleteAcls(var filters) -> decider.deleteAcls(filters);
+        };
+    }
+
+    private <T> ControllerDecision each(
+            List<T> items,
+            int maxItems,
+            Function<T, Optional<CommandRejection>> change,
+            boolean validateOnly) {
+        if (items.size() > maxItems) {
+            return tooManyItems(items.size(), maxItems);
+        }
+        var rejections = new ArrayList<Optional<CommandRejection>>();
+        items.forEach(item -> rejections.add(change.apply(item)));
+        return ControllerDecision.accept(
+                validateOnly ? List.of() : records,
+                new CommandResult.ItemResults(List.copyOf(rejections)));
+    }
+
+    private Optional<CommandRejection> alterUser(UserChange change) {
+        var rejection =
+                invalid(SecurityValidator.userChange(change)).or(() -> checkUserState(change));
+        if (rejection.isPresent()) {
+            return rejection;
+        }
+        var current = security.credentialsOf(change.user());
+        for (var algorithm : ScramAlgorithm.values()) {
+            var verifier = change.set().get(algorithm);
+            if (verifier != null) {
+                if (!verifier.equals(current.get(algorithm))) {
+                    write(new SecurityRecord.CredentialSet(change.user(), algorithm, verifier));
+                }
+            } else if (current.containsKey(algorithm)
+                    && (change.kind() == UserChange.Kind.REPLACE
+                            || change.remove().contains(algorithm))) {
+                write(new SecurityRecord.CredentialRemoved(change.user(), algorithm));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private Optional<CommandRejection> checkUserState(UserChange change) {
+        var current = security.credentialsOf(change.user());
+        var user = "user '" + change.user() + "'";
+        // Salts are random, so equal verifiers come from an earlier attempt of the same command.
+        if (change.kind() == UserChange.Kind.CREATE
+                && !current.isEmpty()
+                && !current.equals(change.set())) {
+            return reject(Code.USER_EXISTS, user + " already exists");
+        }
+        if (change.kind() == UserChange.Kind.REPLACE && current.isEmpty()) {
+            return reject(Code.UNKNOWN_USER, user + " does not exist");
+        }
+        for (var algorithm : change.remove()) {
+            if (!current.containsKey(algorithm)) {
+                return reject(
+                        Code.UNKNOWN_USER,
+                        user + " has no credential for " + algorithm.mechanismName());
+            }
+        }
+        return current.isEmpty()
+                ? checkCapacity(security.credentials().size(), "users")
+                : Optional.empty();
+    }
+
+    private Optional<CommandRejection> createAcl(Acl acl) {
+        if (security.acls().contains(acl)) {
+            return Optional.empty();
+        }
+        var rejection =
+                invalid(SecurityValidator.acl(acl))
+                        .or(() -> checkCapacity(security.acls().size(), "ACLs"));
+        if (rejection.isEmpty()) {
+            write(new SecurityRecord.AclCreated(acl));
+        }
+        return rejection;
+    }
+
+    /// Deletes ACLs that allow before those that deny, so that a deletion that takes several
+    /// batches never permits anything that is forbidden both before and after it.
+    private ControllerDecision deleteAcls(List<AclFilter> filters) {
+        if (filters.size() > SecurityCommand.MAX_ITEMS) {
+            return tooManyItems(filters.size(), SecurityCommand.MAX_ITEMS);
+        }
+        var matching =
+                Stream.of(AclPermission.ALLOW, AclPermission.DENY)
+                        .flatMap(
+                                permission ->
+                                        security.acls().stream()
+                                                .filter(acl -> acl.permission() == permission))
+                        .filter(acl -> filters.stream().anyMatch(filter -> filter.matches(acl)))
+                        .limit(SecurityCommand.MAX_ACLS + 1L)
+                        .toList();
+        boolean hasMore = matching.size() > SecurityCommand.MAX_ACLS;
+        var deleted = hasMore ? matching.subList(0, SecurityCommand.MAX_ACLS) : matching;
+        deleted.forEach(acl -> write(new SecurityRecord.AclDeleted(acl)));
+        return ControllerDecision.accept(records, new CommandResult.AclsDeleted(deleted, hasMore));
+    }
+
+    private Optional<CommandRejection> alterQuota(QuotaChange change) {
+        var current = security.quotasOf(change.entity());
+        var rejection = invalid(SecurityValidator.quotaChange(change));
+        if (current.isEmpty() && change.values().values().stream().anyMatch(Optional::isPresent)) {
+            rejection =
+                    rejection.or(() -> checkCapacity(security.quotas().size(), "quota entities"));
+        }
+        if (rejection.isPresent()) {
+            return rejection;
+        }
+        change.values()
+                .forEach(
+                        (key, value) -> {
+                            if (!value.equals(Optional.ofNullable(current.get(key)))) {
+                                write(
+                                        value.isPresent()
+                                                ? new SecurityRecord.QuotaSet(
+                                                        change.entity(), key, value.get())
+                                                : new SecurityRecord.QuotaRemoved(
+                                                        change.entity(), key));
+                            }
+                        });
+        return Optional.empty();
+    }
+
+    private void write(SecurityRecord record) {
+        security = security.with(record);
+        records.add(record);
+    }
+
+    private static Optional<CommandRejection> checkCapacity(int count, String entries) {
+        return count < MAX_ENTRIES
+                ? Optional.empty()
+                : reject(
+                        Code.SECURITY_LIMIT_EXCEEDED,
+                        "the cluster has the maximum of %d %s; delete some first"
+                                .formatted(MAX_ENTRIES, entries));
+    }
+
+    private static ControllerDecision tooManyItems(int count, int maxItems) {
+        return ControllerDecision.reject(
+                Code.INVALID_SECURITY_CHANGE,
+                "the command has %d items; the limit is %d".formatted(count, maxItems));
+    }
+
+    private static Optional<CommandRejection> invalid(Optional<String> violation) {
+        return violation.flatMap(message -> reject(Code.INVALID_SECURITY_CHANGE, message));
+    }
+
+    private static Optional<CommandRejection> reject(Code code, String message) {
+        return Optional.of(new CommandRejection(code, message));
+    }
+}

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.image;
+
+import dev.weir.metadata.record.SecurityRecord;
+import dev.weir.metadata.record.SecurityRecord.AclCreated;
+import dev.weir.metadata.record.SecurityRecord.AclDeleted;
+import dev.weir.metadata.record.SecurityRecord.CredentialRemoved;
+import dev.weir.metadata.record.SecurityRecord.CredentialSet;
+import dev.weir.metadata.record.SecurityRecord.QuotaRemoved;
+import dev.weir.metadata.record.SecurityRecord.QuotaSet;
+import dev.weir.metadata.security.Acl;
+import dev.weir.metadata.security.QuotaEntity;
+import dev.weir.metadata.security.QuotaKey;
+import dev.weir.metadata.security.ScramAlgorithm;
+import dev.weir.metadata.security.ScramVerifier;
+
+import org.pcollections.PSortedMap;
+import org.pcollections.PSortedSet;
+import org.pcollections.TreePMap;
+import org.pcollections.TreePSet;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/// The part of a [ClusterImage] that holds users, ACLs and quotas. Immutable.
+///
+/// Each collection keeps its identity from one image to the next unless a record changes it, so a
+/// reader can cache what it derives from one and compare with `==`.
+///
+/// @param credentials the password verifiers by user name and mechanism; no inner map is empty
+/// @param quotas the limits by entity and key; no inner map is empty
+public record SecurityImage(
+        PSortedMap<String, PSortedMap<ScramAlgorithm, ScramVerifier>> credentials,
+        PSortedSet<Acl> acls,
+        PSortedMap<QuotaEntity, PSortedMap<QuotaKey, Double>> quotas) {
+    /// The image without users, ACLs and quotas.
+    public static final SecurityImage EMPTY =
+            new SecurityImage(TreePMap.empty(), TreePSet.empty(), TreePMap.empty());
+
+    /// Returns the verifiers of a user, which are none if the user does not exist.
+    public PSortedMap<ScramAlgorithm, ScramVerifier> credentialsOf(String user) {
+        var verifiers = credentials.get(user);
+        return verifiers == null ? TreePMap.empty() : verifiers;
+    }
+
+    /// Returns the verifier of a user for one mechanism.
+    public Optional<ScramVerifier> credential(String user, ScramAlgorithm algorithm) {
+        return Optional.ofNullable(credentialsOf(user).get(algorithm));
+    }
+
+    /// Returns the limits that are set for exactly `entity`.
+    public PSortedMap<QuotaKey, Double> quotasOf(QuotaEntity entity) {
+        var values = quotas.get(entity);
+        return values == null ? TreePMap.empty() : values;
+    }
+
+    /// Returns the image after `record`.
+    ///
+    /// @throws IllegalStateException if the record contradicts the image
+    public SecurityImage with(SecurityRecord record) {
+        if (!isApplicable(record)) {
+            throw new IllegalStateException(
+                    "metadata record contradicts the image: the entry already exists or is missing:"
+                            + " "
+                            + record);
+        }
+        return switch (record) {
+            case CredentialSet(var user, var algorithm, var verifier) ->
+                    withCredentials(user, credentialsOf(user).plus(algorithm, verifier));
+            case CredentialRemoved(var user, var algorithm) ->
+                    withCredentials(user, credentialsOf(user).minus(algorithm));
+            case AclCreated(var acl) -> new SecurityImage(credentials, acls.plus(acl), quotas);
+            case AclDeleted(var acl) -> new SecurityImage(credentials, acls.minus(acl), quotas);
+            case QuotaSet(var entity, var key, var value) ->
+                    withQuotas(entity, quotasOf(entity).plus(key, value));
+            case QuotaRemoved(var entity, var key) ->
+                    withQuotas(entity, quotasOf(entity).minus(key));
+        };
+    }
+
+    /// Returns the records that rebuild this image from an empty one.
+    List<SecurityRecord> toRecords() {
+        var records = new ArrayList<SecurityRecord>();
+        credentials.forEach(
+                (user, verifiers) ->
+                        verifiers.forEach(
+                                (algorithm, verifier) ->
+                                        records.add(new CredentialSet(user, algorithm, verifier))));
+        acls.forEach(acl -> records.add(new AclCreated(acl)));
+        quotas.forEach(
+                (entity, values) ->
+                        values.forEach(
+                                (key, value) -> records.add(new QuotaSet(entity, key, value))));
+        return records;
+    }
+
+    private boolean isApplicable(SecurityRecord record) {
+        return switch (record) {
+            case CredentialSet _, QuotaSet _ -> true;
+            case CredentialRemoved(var user, var algorithm) ->
+                    credentialsOf(user).containsKey(algorithm);
+            case AclCreated(var acl) -> !acls.contains(acl);
+            case AclDeleted(var acl) -> acls.contains(acl);
+            case QuotaRemoved(var entity, var key) -> quotasOf(entity).containsKey(key);
+        };
+    }
+
+    private SecurityImage withCredentials(
+            String user, PSortedMap<ScramAlgorithm, ScramVerifier> verifiers) {
+        return new SecurityImage(
+                verifiers.isEmpty() ? credentials.minus(user) : credentials.plus(user, verifiers),
+                acls,
+                quotas);
+    }
+
+    private SecurityImage withQuotas(QuotaEntity entity, PSortedMap<QuotaKey, Double> values) {
+        return new SecurityImage(
+                credentials,
+                acls,
+                values.isEmpty() ? quotas.minus(entity) : quotas.plus(entity, values));
+    }
+}

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.record;
+
+import dev.weir.metadata.security.Acl;
+import dev.weir.metadata.security.QuotaEntity;
+import dev.weir.metadata.security.QuotaKey;
+import dev.weir.metadata.security.ScramAlgorithm;
+import dev.weir.metadata.security.ScramVerifier;
+
+/// A metadata record that changes a user, an ACL or a quota. Requires feature level
+/// [FeatureLevelSet#SECURITY_LEVEL].
+public sealed interface SecurityRecord extends MetadataRecord {
+    /// Sets or replaces the password verifier of a user for one mechanism.
+    record CredentialSet(String user, ScramAlgorithm algorithm, ScramVerifier verifier)
+            implements SecurityRecord {}
+
+    /// Removes an existing verifier. The user ceases to exist with its last verifier.
+    record CredentialRemoved(String user, ScramAlgorithm algorithm) implements SecurityRecord {}
+
+    /// Adds an ACL that does not exist yet.
+    record AclCreated(Acl acl) implements SecurityRecord {}
+
+    /// Removes an existing ACL.
+    record AclDeleted(Acl acl) implements SecurityRecord {}
+
+    /// Sets or replaces one limit of an entity.
+    record QuotaSet(QuotaEntity entity, QuotaKey key, double value) implements SecurityRecord {}
+
+    /// Removes an existing limit of an entity.
+    record QuotaRemoved(QuotaEntity entity, QuotaKey key) implements SecurityRecord {}
+}

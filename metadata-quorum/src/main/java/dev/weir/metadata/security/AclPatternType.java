@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.security;
+
+/// How the resource name of an [Acl] is compared with that of a resource (KIP-290). The metadata
+/// log stores the names.
+public enum AclPatternType {
+    /// The names are equal, or the ACL's name is [Acl#WILDCARD].
+    LITERAL,
+    /// The resource's name begins with the ACL's name.
+    PREFIXED
+}

@@ -1,0 +1,9 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.security;
+
+/// Whether an [Acl] allows or denies its operation. The metadata log stores the names.
+public enum AclPermission {
+    ALLOW,
+    /// Takes precedence over every ACL that allows the operation.
+    DENY
+}
