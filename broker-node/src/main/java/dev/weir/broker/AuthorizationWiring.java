@@ -1,20 +1,67 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.config.Listener;
+import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metrics.NodeMetric;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.security.AccessControl;
+import dev.weir.broker.security.AclAuthorizer;
 import dev.weir.broker.security.AuditLog;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.DenialRecorder;
+import dev.weir.broker.security.RequestContext;
 
-/// Creates the [AccessControl] of a node.
+import java.util.stream.Stream;
+
+/// Creates the [AccessControl] of a node, which enforces the ACLs if `tls.dir` is set.
 final class AuthorizationWiring {
     private AuthorizationWiring() {}
 
-    static AccessControl create(Authorizer authorizer, AuditLog audit, NodeMetrics metrics) {
+    /// @param additional must also allow each action
+    static AccessControl create(
+            BrokerConfig config,
+            MetadataSource metadata,
+            Authorizer additional,
+            AuditLog audit,
+            NodeMetrics metrics) {
         var denials = new DenialRecorder(audit, System::nanoTime);
         metrics.count(NodeMetric.ACL_DENIALS, denials::count);
-        return new AccessControl(authorizer, denials);
+        if (config.find(BrokerConfigKey.TLS_DIR) == null) {
+            return new AccessControl(additional, denials);
+        }
+        var acls =
+                new AclAuthorizer(
+                        () -> metadata.image().security().acls(),
+                        config.isOpen(Listener.CLIENT),
+                        task -> Thread.ofVirtual().name("weir-acl-change").start(task));
+        // The subscription ends when the metadata source is closed.
+        var _ = metadata.subscribe(acls);
+        return new AccessControl(new Restricted(acls, additional), denials);
+    }
+
+    private record Restricted(Authorizer acls, Authorizer additional) implements Authorizer {
+        @Override
+        public boolean allows(RequestContext caller, Action action) {
+            return additional.allows(caller, action) && acls.allows(caller, action);
+        }
+
+        @Override
+        public boolean allowsAnyTopic(
+                RequestContext caller, Operation operation, Stream<String> existing) {
+            return acls.allowsAnyTopic(caller, operation, existing);
+        }
+
+        @Override
+        public Object permissionsVersion(RequestContext caller) {
+            return acls.permissionsVersion(caller);
+        }
+
+        @Override
+        public Runnable addListener(Runnable listener) {
+            return acls.addListener(listener);
+        }
     }
 }

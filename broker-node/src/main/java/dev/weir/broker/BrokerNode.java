@@ -447,7 +447,7 @@ public final class BrokerNode implements AutoCloseable {
                         gc::isOverloaded,
                         producerIds,
                         groups,
-                        AuthorizationWiring.create(authorizer, audit, metrics),
+                        AuthorizationWiring.create(config, metadata, authorizer, audit, metrics),
                         metrics));
     }
 

@@ -30,6 +30,7 @@ public record Acl(
     /// The resource name of the cluster, as in Kafka.
     public static final String CLUSTER_NAME = "kafka-cluster";
 
+    /// The authorizer searches in this order.
     private static final Comparator<Acl> ORDER =
             Comparator.comparing(Acl::principal)
                     .thenComparing(Acl::resourceType)

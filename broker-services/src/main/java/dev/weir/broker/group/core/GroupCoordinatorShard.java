@@ -101,8 +101,12 @@ public final class GroupCoordinatorShard
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality") // An unchanged set of ACLs keeps its identity.
     public void onMetadataChanged(ClusterImage current, CoordinatorTimestamp time) {
-        boolean topicsChanged = !current.topics().equals(image.topics());
+        // ACLs determine which topics a member's pattern matches.
+        boolean topicsChanged =
+                !current.topics().equals(image.topics())
+                        || current.security().acls() != image.security().acls();
         if (!current.brokers().equals(image.brokers())) {
             var incarnations =
                     current.brokers().all().stream()
