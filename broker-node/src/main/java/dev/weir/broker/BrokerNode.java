@@ -41,6 +41,7 @@ import dev.weir.broker.replication.ReplicationTransport;
 import dev.weir.broker.security.AuditLog;
 import dev.weir.broker.security.Authenticator;
 import dev.weir.broker.security.Authorizer;
+import dev.weir.broker.security.authn.AuthenticationService;
 import dev.weir.broker.tls.NodeTls;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.image.ClusterImage;
@@ -286,7 +287,10 @@ public final class BrokerNode implements AutoCloseable {
         shutdown.add(Component.INCARNATION_WATCHER, source.subscribe(incarnationWatcher)::close);
         var internal = internalServices(metadata, services, replication);
         internal.add(identityService(data, metadata));
-        listen(loops, internal, services, stallMonitor);
+        var authentication =
+                AuthenticationService.create(config, authenticator, source, audit, metrics);
+        shutdown.add(Component.AUTHENTICATION, authentication::close);
+        listen(loops, internal, services, authentication, stallMonitor);
         membership = join(data, retention, metadata, stallMonitor, requests);
         var _ = membership.live().thenRun(this::onReady);
     }
@@ -295,8 +299,9 @@ public final class BrokerNode implements AutoCloseable {
             EventLoops loops,
             List<ServerServiceDefinition> internalServices,
             ServiceWiring clientServices,
+            AuthenticationService authentication,
             StallMonitor stallMonitor) {
-        var listeners = new NodeListeners(config, loops, state, authenticator, metrics);
+        var listeners = new NodeListeners(config, loops, state, authentication, metrics);
         shutdown.add(
                 Component.INTERNAL_LISTENER,
                 listeners.openInternalListener(internalServices, clientServices)::close);

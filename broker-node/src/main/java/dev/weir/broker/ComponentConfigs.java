@@ -9,7 +9,7 @@ import dev.weir.broker.group.core.GroupCoordinatorSettings;
 import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.net.NodeChannels;
-import dev.weir.broker.security.Authenticator;
+import dev.weir.broker.security.authn.AuthenticationService;
 import dev.weir.log.LogDirectoryConfig;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.config.ConfigKeys;
@@ -172,7 +172,8 @@ final class ComponentConfigs {
                 start.offline());
     }
 
-    static GrpcServer.ListenerConfig listener(BrokerConfig config, Authenticator authenticator) {
+    static GrpcServer.ListenerConfig listener(
+            BrokerConfig config, AuthenticationService authentication) {
         return new GrpcServer.ListenerConfig(
                 config.listenAddress().toSocketAddress(),
                 config.get(BrokerConfigKey.GRPC_MAX_MESSAGE_BYTES),
@@ -184,7 +185,7 @@ final class ComponentConfigs {
                         - GrpcServer.KEEP_ALIVE_TIME_MS
                         - 2 * GROUP_RECONNECT_MS,
                 GrpcServer.PeerType.CLIENTS,
-                authenticator,
+                authentication,
                 config.clusterId());
     }
 
@@ -196,7 +197,7 @@ final class ComponentConfigs {
                 DESCRIPTORS.nodeConnections(),
                 NODE_PING_TIMEOUT_MS,
                 GrpcServer.PeerType.NODES,
-                Authenticator.NONE,
+                AuthenticationService.NONE,
                 config.clusterId());
     }
 

@@ -9,8 +9,8 @@ import dev.weir.broker.console.ConsoleServer;
 import dev.weir.broker.console.OriginValidator;
 import dev.weir.broker.grpc.InProcessGrpcServer;
 import dev.weir.broker.limits.NodeReadiness;
-import dev.weir.broker.security.Authenticator;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.authn.AuthenticationService;
 
 import io.grpc.ManagedChannel;
 import io.grpc.ServerServiceDefinition;
@@ -46,7 +46,7 @@ record EmbeddedConsole(
             List<ServerServiceDefinition> services,
             MetadataReadService metadata,
             NodeReadiness state,
-            Authenticator authenticator) {
+            AuthenticationService authentication) {
         if (!config.get(BrokerConfigKey.CONSOLE_ENABLE)) {
             return Optional.empty();
         }
@@ -63,7 +63,7 @@ record EmbeddedConsole(
                             inProcessServer::client,
                             metadata,
                             state,
-                            authenticator,
+                            authentication.anonymous(),
                             registry);
             var server =
                     new ConsoleServer(

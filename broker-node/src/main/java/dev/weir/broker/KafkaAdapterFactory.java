@@ -69,7 +69,8 @@ record KafkaAdapterFactory(
         if (address != null) {
             new GatewayApis(gateway, handlers).register();
         }
-        return new KafkaAdapter(context, handlers, streams);
+        var advertised = address == null ? dependencies.config().advertisedAddress() : address;
+        return new KafkaAdapter(context, handlers, streams, ComponentConfigs.endpoint(advertised));
     }
 
     private KafkaClusterView view(@Nullable Endpoint gateway) {

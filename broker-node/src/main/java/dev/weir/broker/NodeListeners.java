@@ -10,7 +10,7 @@ import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.metrics.MetricsEndpoint;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.net.EventLoops;
-import dev.weir.broker.security.Authenticator;
+import dev.weir.broker.security.authn.AuthenticationService;
 
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -30,7 +30,7 @@ record NodeListeners(
         BrokerConfig config,
         EventLoops loops,
         NodeReadiness state,
-        Authenticator authenticator,
+        AuthenticationService authentication,
         NodeMetrics metrics) {
 
     /// Opens the listener for other nodes, which serves immediately.
@@ -57,7 +57,7 @@ record NodeListeners(
                             .map(service -> ServerInterceptors.intercept(service, responses))
                             .map(service -> ParsedRequestLimiter.wrap(service, budget))
                             .toList();
-            return start(ComponentConfigs.listener(config, authenticator), guarded, services);
+            return start(ComponentConfigs.listener(config, authentication), guarded, services);
         } catch (IOException e) {
             throw StartupErrors.cannotListen("listen.address", config.listenAddress(), e);
         }
@@ -82,7 +82,7 @@ record NodeListeners(
     Optional<EmbeddedConsole> openConsole(ServiceWiring services) {
         HttpServerDefaults.apply();
         return EmbeddedConsole.open(
-                config, services.services(), services.metadataReads(), state, authenticator);
+                config, services.services(), services.metadataReads(), state, authentication);
     }
 
     /// Opens the Prometheus endpoint. Returns empty if `metrics.address` is not set.

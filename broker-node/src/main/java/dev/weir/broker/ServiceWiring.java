@@ -469,7 +469,7 @@ public final class ServiceWiring implements AutoCloseable {
         return kafkaFactory.createAdapter(
                 new KafkaListenerContext(
                         state,
-                        listener.authenticator(),
+                        listener.authentication(),
                         budgets.of(listener.peerType()),
                         workers,
                         admin,

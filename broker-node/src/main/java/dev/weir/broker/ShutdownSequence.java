@@ -19,6 +19,7 @@ final class ShutdownSequence {
         LISTENER,
         METRICS_ENDPOINT,
         CONSOLE,
+        AUTHENTICATION,
         SERVICES,
         GROUPS,
         DATA,

@@ -162,12 +162,14 @@ class BrokerArchitectureTest {
                         .and(not(resideInAPackage("dev.weir.broker")))
                         .and(not(resideInAnyPackage(WIRE_PACKAGES))),
                 resideInAnyPackage(
-                        "dev.weir.api..",
-                        "com.google.protobuf..",
-                        "com.google.rpc..",
-                        "io.grpc..",
-                        "org.apache.kafka..",
-                        "dev.weir.kafka.."),
+                                "dev.weir.api..",
+                                "com.google.protobuf..",
+                                "com.google.rpc..",
+                                "io.grpc..",
+                                "org.apache.kafka..",
+                                "dev.weir.kafka..")
+                        // The library for SCRAM and for the messages of OAUTHBEARER.
+                        .and(not(resideInAPackage("org.apache.kafka.common.security.."))),
                 "services take and return plain values");
     }
 

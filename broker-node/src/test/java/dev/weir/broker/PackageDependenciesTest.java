@@ -43,7 +43,7 @@ class PackageDependenciesTest {
                     "problem:",
                     // Packages that all services use.
                     "error: config",
-                    "security: error",
+                    "security: config error metadata metrics",
                     "tls: config error metrics problem security",
                     "limits: error metrics security",
                     "metadata:",

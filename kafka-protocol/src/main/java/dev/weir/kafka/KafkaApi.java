@@ -30,6 +30,7 @@ public enum KafkaApi {
     SYNC_GROUP(14, 0, 5, 4),
     DESCRIBE_GROUPS(15, 0, 6, 5),
     LIST_GROUPS(16, 0, 5, 3),
+    SASL_HANDSHAKE(17, 0, 1, -1),
     /// Version 5 is not supported. It lets a client check the node's ID, which is not predictable
     /// when all nodes share one address.
     API_VERSIONS(18, 0, 4, 3),
@@ -42,6 +43,7 @@ public enum KafkaApi {
     DESCRIBE_CONFIGS(32, 1, 4, 4),
     ALTER_CONFIGS(33, 0, 2, 2),
     DESCRIBE_LOG_DIRS(35, 1, 5, 2),
+    SASL_AUTHENTICATE(36, 0, 2, 2),
     CREATE_PARTITIONS(37, 0, 3, 2),
     DELETE_GROUPS(42, 0, 2, 2),
     ELECT_LEADERS(43, 0, 2, 2),

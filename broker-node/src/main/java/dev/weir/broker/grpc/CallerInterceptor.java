@@ -8,6 +8,7 @@ import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.net.ContextHeader;
 import dev.weir.broker.security.Authenticator;
+import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestContext.Source;
 import dev.weir.mailbox.StreamTimer;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.net.SocketAddress;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
@@ -42,7 +44,10 @@ public final class CallerInterceptor implements ServerInterceptor {
     private static final String INTERNAL_SERVICE_PREFIX = "weir.internal.";
 
     /// The protocol name in the request context.
-    private static final String PROTOCOL = "grpc";
+    static final String PROTOCOL = "grpc";
+
+    /// The principal that the [AuthenticationInterceptor] has found, if the node has `tls.dir`.
+    static final Context.Key<Principal> PRINCIPAL = Context.key("weir-principal");
 
     private static final Context.Key<RequestContext> CALLER = Context.key("weir-caller");
 
@@ -76,7 +81,16 @@ public final class CallerInterceptor implements ServerInterceptor {
         }
         return isInternal
                 ? startTrusted(Source.OTHER_NODE, call, headers, next)
-                : start(connectionContext(call, authenticator, Source.CLIENT), call, headers, next);
+                : start(
+                        connectionContext(call, this::principal, Source.CLIENT),
+                        call,
+                        headers,
+                        next);
+    }
+
+    private Principal principal(@Nullable SocketAddress remote) {
+        var authenticated = PRINCIPAL.get();
+        return authenticated == null ? authenticator.authenticate(remote) : authenticated;
     }
 
     /// Returns the interceptor for in-process calls, whose [ContextHeader] names the caller.
@@ -130,7 +144,7 @@ public final class CallerInterceptor implements ServerInterceptor {
                 Context.current().withValue(CALLER, bounded), call, headers, next);
     }
 
-    private static <Q> ServerCall.Listener<Q> reject(ServerCall<Q, ?> call, ApiError error) {
+    static <Q> ServerCall.Listener<Q> reject(ServerCall<Q, ?> call, ApiError error) {
         var exception = ApiErrorMapper.toException(error);
         call.close(exception.getStatus(), trailers(exception.getTrailers()));
         return new ServerCall.Listener<>() {};

@@ -12,6 +12,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import io.grpc.health.v1.HealthGrpc;
 
 import java.util.UUID;
 
@@ -23,14 +24,22 @@ import java.util.UUID;
 final class ClusterIdInterceptor implements ServerInterceptor {
 
     private final String clusterId;
+    private final boolean isHiddenFromHealth;
 
-    ClusterIdInterceptor(UUID clusterId) {
+    /// @param isHiddenFromHealth whether health checks are exempt, because only they need no
+    ///   credentials
+    ClusterIdInterceptor(UUID clusterId, boolean isHiddenFromHealth) {
+        this.isHiddenFromHealth = isHiddenFromHealth;
         this.clusterId = clusterId.toString();
     }
 
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        if (isHiddenFromHealth
+                && HealthGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName())) {
+            return next.startCall(call, headers);
+        }
         var wrapped = new ClusterIdCall<>(call);
         var expected = headers.get(ClusterIdHeader.KEY);
         if (expected == null || expected.equalsIgnoreCase(clusterId)) {

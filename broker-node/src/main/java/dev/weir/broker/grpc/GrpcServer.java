@@ -5,7 +5,7 @@ import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.ProtocolDetector;
-import dev.weir.broker.security.Authenticator;
+import dev.weir.broker.security.authn.AuthenticationService;
 import dev.weir.client.net.LargeHttp2Frames;
 
 import io.grpc.BindableService;
@@ -94,7 +94,7 @@ public final class GrpcServer implements AutoCloseable {
             int maxConnections,
             long keepAliveTimeoutMs,
             PeerType peerType,
-            Authenticator authenticator,
+            AuthenticationService authentication,
             UUID clusterId) {}
 
     private GrpcServer(Server server, HealthStatusManager health) {
@@ -153,16 +153,20 @@ public final class GrpcServer implements AutoCloseable {
                         .intercept(
                                 new CallerInterceptor(
                                         state,
-                                        listener.authenticator(),
+                                        listener.authentication().anonymous(),
                                         listener.peerType() == PeerType.NODES))
                         .addTransportFilter(connectionLimiter(listener, metrics))
                         .addService(health.getHealthService())
                         .addService(ProtoReflectionServiceV1.newInstance())
                         .addService(legacyReflection());
         if (listener.peerType() == PeerType.CLIENTS) {
+            // Runs before CallerInterceptor.
             builder.intercept(
                     new ClusterIdInterceptor(
-                            listener.clusterId())); // Runs before CallerInterceptor.
+                            listener.clusterId(), !listener.authentication().allowsAnonymous()));
+        }
+        if (listener.authentication().isEnabled()) {
+            AuthenticationInterceptor.install(builder, listener.authentication(), state);
         }
         services.forEach(builder::addService);
         applyLimits(builder, listener);
@@ -186,7 +190,11 @@ public final class GrpcServer implements AutoCloseable {
     private static void applyLimits(NettyServerBuilder builder, ListenerConfig listener) {
         builder.maxConcurrentCallsPerConnection(listener.maxCalls())
                 .maxInboundMessageSize(listener.maxMessageBytes())
-                .maxInboundMetadataSize(MAX_HEADER_BYTES)
+                .maxInboundMetadataSize(
+                        MAX_HEADER_BYTES
+                                + (listener.authentication().acceptsTokens()
+                                        ? AuthenticationService.MAX_TOKEN_BYTES
+                                        : 0))
                 .flowControlWindow(FLOW_WINDOW_BYTES)
                 .handshakeTimeout(10, TimeUnit.SECONDS)
                 .keepAliveTime(KEEP_ALIVE_TIME_MS, TimeUnit.MILLISECONDS)

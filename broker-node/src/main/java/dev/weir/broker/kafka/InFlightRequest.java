@@ -63,6 +63,10 @@ final class InFlightRequest implements KafkaCall {
     private final List<Runnable> onDisconnected = new ArrayList<>(1);
     private final List<Runnable> onStopping = new ArrayList<>(1);
     private boolean isStopping;
+
+    /// Fixed when the request starts, so that a later login does not affect it.
+    private RequestContext caller;
+
     private ResponseQueue.@Nullable Slot slot;
 
     private InFlightRequest(
@@ -73,6 +77,7 @@ final class InFlightRequest implements KafkaCall {
             RequestFrame frame,
             @Nullable ApiMessage errorResponse) {
         this.host = host;
+        this.caller = host.caller();
         this.registration = registration;
         this.header = header;
         this.body = body;
@@ -158,6 +163,11 @@ final class InFlightRequest implements KafkaCall {
         body = null;
         Runnable work;
         try {
+            var login = host.login();
+            if (login != null && !login.admit(registration.api(), bytes, this)) {
+                return;
+            }
+            caller = host.caller();
             work = registration.read(bytes, this);
         } catch (RuntimeException e) {
             // Any client can send a malformed request, so this is logged only at debug level.
@@ -192,7 +202,7 @@ final class InFlightRequest implements KafkaCall {
 
     @Override
     public RequestContext caller() {
-        return host.caller();
+        return caller;
     }
 
     @Override

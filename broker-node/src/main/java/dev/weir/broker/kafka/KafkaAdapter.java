@@ -4,11 +4,13 @@ package dev.weir.broker.kafka;
 import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.net.ProtocolDetector;
 import dev.weir.kafka.KafkaApi;
+import dev.weir.metadata.common.Endpoint;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 
 import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.jspecify.annotations.Nullable;
 
 /// Serves the Kafka protocol on the same port as gRPC. It recognizes a Kafka connection by its
 /// first four bytes and creates the Netty handler for it.
@@ -23,17 +25,26 @@ public final class KafkaAdapter implements ProtocolDetector.AlternateProtocol {
     private final KafkaListenerContext context;
     private final KafkaHandlerRegistry handlers;
     private final OpenStreamRegistry streams;
+    private final ConnectionLogin.@Nullable Shared logins;
 
     /// Creates an adapter.
     ///
-    /// @param handlers the handlers of all APIs except ApiVersions, which is added here
+    /// @param handlers the handlers of all APIs except ApiVersions and SASL, which are added here
+    /// @param advertised the address at which clients reach this node
     public KafkaAdapter(
             KafkaListenerContext context,
             KafkaHandlerRegistry handlers,
-            OpenStreamRegistry streams) {
+            OpenStreamRegistry streams,
+            Endpoint advertised) {
         this.context = context;
         this.handlers = handlers;
         this.streams = streams;
+        var authentication = context.authentication();
+        this.logins =
+                authentication.isEnabled()
+                        ? new ConnectionLogin.Shared(authentication, advertised)
+                        : null;
+        SaslHandlers.register(handlers, authentication.isEnabled());
         this.handlers.register(
                 KafkaApi.API_VERSIONS,
                 ApiVersionsRequestData::new,
@@ -48,6 +59,6 @@ public final class KafkaAdapter implements ProtocolDetector.AlternateProtocol {
 
     @Override
     public ChannelHandler handler(Channel connection) {
-        return new KafkaConnection(context, handlers, streams, connection.remoteAddress());
+        return new KafkaConnection(context, handlers, streams, logins, connection.remoteAddress());
     }
 }

@@ -66,6 +66,11 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
     /// Received bytes that have not been processed yet.
     private final ArrayDeque<ByteBuf> inbound = new ArrayDeque<>();
 
+    private final ConnectionLogin.@Nullable Shared logins;
+
+    /// Null if the listener does not authenticate clients.
+    private @Nullable ConnectionLogin login;
+
     private final RequestFrameReader frames;
     private @Nullable InFlightRequest next;
     private long inFlightBytes;
@@ -80,13 +85,15 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
             KafkaListenerContext context,
             KafkaHandlerRegistry handlers,
             OpenStreamRegistry streams,
+            ConnectionLogin.@Nullable Shared logins,
             SocketAddress address) {
+        this.logins = logins;
         this.context = context;
         this.handlers = handlers;
         this.streams = streams;
         this.caller =
                 RequestContext.ofConnection(
-                        context.authenticator().authenticate(address),
+                        context.authentication().anonymous().authenticate(address),
                         "kafka",
                         address,
                         context.isInternal()
@@ -113,6 +120,13 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
             var _ = ctx.close();
         } else {
             scheduleTimeoutCheck(ctx);
+            var shared = logins;
+            if (shared != null) {
+                login =
+                        attributes.getOrCreate(
+                                ConnectionLogin.class,
+                                () -> new ConnectionLogin(shared, this, ctx.channel()));
+            }
         }
     }
 
@@ -168,14 +182,18 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
 
     /// Processes received bytes until reading must pause. A request that completes immediately
     /// calls this reentrantly, which has no effect.
-    private void processInbound() {
+    void processInbound() {
         if (isProcessing) {
             return;
         }
         isProcessing = true;
         while (!isStopping) {
             startNext();
-            setReadPaused(frames.isWaiting() || next != null || isFull());
+            setReadPaused(
+                    frames.isWaiting()
+                            || next != null
+                            || isFull()
+                            || (login != null && login.isBusy()));
             if (isReadPaused) {
                 break;
             }
@@ -184,7 +202,7 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
                 break;
             }
             if (bytes.isReadable()) {
-                var frame = frames.read(bytes);
+                var frame = login != null && login.readRawToken(bytes) ? null : frames.read(bytes);
                 if (frame != null) {
                     onFrame(frame);
                 }
@@ -345,7 +363,17 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
         return caller;
     }
 
-    /// Makes later requests run as the client that a gateway has named.
+    /// Returns null if the listener does not authenticate clients. Event loop only.
+    @Nullable ConnectionLogin login() {
+        return login;
+    }
+
+    /// Returns whether a request has been received and has no response yet. Event loop only.
+    boolean hasOpenRequests() {
+        return next != null || responses.size() > 0;
+    }
+
+    /// Makes later requests run as the client that has logged in, or that a gateway has named.
     void setCaller(RequestContext client) {
         caller = client;
     }

@@ -5,7 +5,7 @@ import dev.weir.broker.limits.ListenerMemoryBudgets;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.metrics.NodeMetrics;
-import dev.weir.broker.security.Authenticator;
+import dev.weir.broker.security.authn.AuthenticationService;
 import dev.weir.kafka.KafkaApi;
 
 import java.util.concurrent.Executor;
@@ -21,7 +21,7 @@ import java.util.concurrent.Executor;
 /// @param isInternal whether the peers are other nodes that forward their clients' requests
 public record KafkaListenerContext(
         NodeReadiness state,
-        Authenticator authenticator,
+        AuthenticationService authentication,
         ListenerMemoryBudgets memory,
         Executor workers,
         Executor admin,

@@ -109,8 +109,16 @@ final class RequestFrameReader {
         if (apiKey != KafkaApi.PRODUCE.key() && !checkLength(sizeBytes, MAX_NON_PRODUCE_BYTES)) {
             return;
         }
-        int capacityBytes = Math.min(sizeBytes, context.maxFrameBytes());
         var budget = context.budget(apiKey);
+        var login = host.login();
+        if (login != null && login.isRestricted()) {
+            if (sizeBytes > ConnectionLogin.MAX_REQUEST_BYTES) {
+                login.refuseOversized();
+                return;
+            }
+            budget = login.budget();
+        }
+        int capacityBytes = Math.min(sizeBytes, context.maxFrameBytes());
         var memory = new RequestMemoryTracker(budget, capacityBytes);
         boolean isSmall = apiKey != KafkaApi.PRODUCE.key() && sizeBytes <= MAX_SMALL_BYTES;
         if (isSmall ? budget.tryAcquireAhead(capacityBytes) : budget.tryAcquire(capacityBytes)) {

@@ -8,7 +8,7 @@ import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.NodeChannels;
-import dev.weir.broker.security.Authenticator;
+import dev.weir.broker.security.authn.AuthenticationService;
 
 import io.grpc.Context;
 import io.grpc.Grpc;
@@ -72,7 +72,7 @@ class NodeConnectionTest {
                         100,
                         1_500,
                         GrpcServer.PeerType.NODES,
-                        Authenticator.NONE,
+                        AuthenticationService.NONE,
                         new UUID(1, 1));
         try (var loops = EventLoops.start(1);
                 var server =

@@ -8,7 +8,7 @@ import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.metrics.ReplicationLinkMeters;
 import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.NodeChannels;
-import dev.weir.broker.security.Authenticator;
+import dev.weir.broker.security.authn.AuthenticationService;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.replica.core.ReplicaMessage;
@@ -86,7 +86,7 @@ final class TestReplicationPeer implements ReplicaInbox, ReplicationLinkMeters, 
                                     100,
                                     1_500,
                                     GrpcServer.PeerType.NODES,
-                                    Authenticator.NONE,
+                                    AuthenticationService.NONE,
                                     cluster),
                             loops,
                             List.of(transport.service()),

@@ -378,11 +378,28 @@ public final class BrokerConfig {
                     && config.find(BrokerConfigKey.TLS_DIR) == null) {
                 throw problem(
                         "client.tls.dir is set without tls.dir: set tls.dir to the directory with"
-                            + " the node's own certificate");
+                                + " the node's own certificate");
+            }
+        }
+
+        private void validateTokens(BrokerConfig config) {
+            var url = BrokerConfigKey.OAUTH_JWKS_URL;
+            for (var key :
+                    List.of(
+                            BrokerConfigKey.TLS_DIR,
+                            BrokerConfigKey.OAUTH_ISSUER,
+                            BrokerConfigKey.OAUTH_AUDIENCE)) {
+                var value = config.find(key);
+                if (config.find(url) != null && (value == null || List.of().equals(value))) {
+                    throw problem(
+                            "%s is set without %s: set both to accept tokens"
+                                    .formatted(url.name(), key.name()));
+                }
             }
         }
 
         private void validateCombination(BrokerConfig config) {
+            validateTokens(config);
             validateSecurity(config);
             requireNonWildcard("advertised.address", config.advertisedAddress(), "clients");
             requireNonWildcard(

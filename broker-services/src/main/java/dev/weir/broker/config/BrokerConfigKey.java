@@ -308,7 +308,70 @@ public record BrokerConfigKey<T>(
                     "",
                     "false",
                     "Whether the node connects to other nodes without TLS although `tls.dir` is"
-                        + " set. Needed only while a running cluster is being secured.");
+                            + " set. Needed only while a running cluster is being secured.");
+    public static final BrokerConfigKey<Long> CONNECTIONS_MAX_REAUTH_MS =
+            optional(
+                    "connections.max.reauth.ms",
+                    ConfigValueType.longInteger(0, Integer.MAX_VALUE),
+                    "ms",
+                    "0",
+                    "The time after which a Kafka client that uses SASL must log in again on its"
+                        + " connection, or is disconnected. 0 sets no limit. A session always ends"
+                        + " when its token expires or its password is changed.");
+    public static final BrokerConfigKey<Integer> FAILED_AUTHENTICATION_DELAY_MS =
+            optional(
+                    "connection.failed.authentication.delay.ms",
+                    ConfigValueType.integer(0, 5_000),
+                    "ms",
+                    "100",
+                    "The minimum time that the node takes to refuse a password or token.");
+    public static final BrokerConfigKey<URI> OAUTH_JWKS_URL =
+            optional(
+                    "sasl.oauthbearer.jwks.endpoint.url",
+                    ConfigValueType.keySetAddress(),
+                    "",
+                    null,
+                    "The address of the token issuer's public keys, as a JSON Web Key Set. Setting"
+                        + " it enables logins with JSON Web Tokens for all protocols. Requires"
+                        + " `tls.dir`, the expected issuer and the expected audience.");
+    public static final BrokerConfigKey<Long> OAUTH_JWKS_REFRESH_MS =
+            optional(
+                    "sasl.oauthbearer.jwks.endpoint.refresh.ms",
+                    ConfigValueType.longInteger(1, Integer.MAX_VALUE),
+                    "ms",
+                    "3600000",
+                    "The age at which the next login fetches the issuer's keys again. A token with"
+                        + " an unknown key causes a fetch earlier.");
+    public static final BrokerConfigKey<String> OAUTH_ISSUER =
+            optional(
+                    "sasl.oauthbearer.expected.issuer",
+                    ConfigValueType.word(),
+                    "",
+                    null,
+                    "The exact value that a token's `iss` claim must have.");
+    public static final BrokerConfigKey<List<String>> OAUTH_AUDIENCE =
+            optional(
+                    "sasl.oauthbearer.expected.audience",
+                    ConfigValueType.words(),
+                    "",
+                    null,
+                    "The audiences of which a token's `aud` claim must contain at least one.");
+    public static final BrokerConfigKey<String> OAUTH_SUB_CLAIM =
+            optional(
+                    "sasl.oauthbearer.sub.claim.name",
+                    ConfigValueType.word(),
+                    "",
+                    "sub",
+                    "The claim that holds the user name. Choose one that users cannot set"
+                        + " themselves.");
+    public static final BrokerConfigKey<Integer> OAUTH_CLOCK_SKEW_SECONDS =
+            optional(
+                    "sasl.oauthbearer.clock.skew.seconds",
+                    ConfigValueType.integer(0, 3_600),
+                    "s",
+                    "30",
+                    "The time for which a token is accepted after its `exp` claim and before its"
+                        + " `nbf` claim.");
     public static final BrokerConfigKey<Long> METADATA_HISTORY_MS =
             optional(
                     "metadata.history.ms",

@@ -33,6 +33,9 @@ public record ConfigValueType<T>(String name, String range, Function<String, T> 
     private static final Pattern HTTP_ADDRESS =
             Pattern.compile(
                     "https?://([^\\s/@?#]+@)?(\\[[0-9a-f:.]+]|[^\\s/@:?#]+)(:\\d{1,5})?(/[^\\s?#]*)?");
+    private static final Pattern KEY_SET_ADDRESS =
+            Pattern.compile(
+                    "(https://[^/@?#]+|http://(localhost|127\\.0\\.0\\.1|\\[::1])(:[0-9]+)?|file:(//)?)/(?!/)[!-~]*");
     private static final Pattern UUID_TEXT =
             Pattern.compile("[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}");
 
@@ -129,6 +132,29 @@ public record ConfigValueType<T>(String name, String range, Function<String, T> 
                 });
     }
 
+    static ConfigValueType<List<String>> words() {
+        var word = word();
+        return new ConfigValueType<>(
+                "list",
+                "values without spaces, separated by commas",
+                text -> items(text).stream().map(word.parser()).toList());
+    }
+
+    /// Returns the type of an address whose content cannot be forged on the network.
+    static ConfigValueType<URI> keySetAddress() {
+        var range =
+                "an `https:` or `file:` URL, or an `http:` URL on loopback, without a user name";
+        return new ConfigValueType<>(
+                "address",
+                range,
+                text -> {
+                    if (!KEY_SET_ADDRESS.matcher(text).matches()) {
+                        throw new IllegalArgumentException("it is not " + range.replace("`", ""));
+                    }
+                    return URI.create(text);
+                });
+    }
+
     /// Returns the type of a comma-separated list of host names without ports.
     static ConfigValueType<List<String>> hosts() {
         return new ConfigValueType<>(
@@ -188,7 +214,7 @@ public record ConfigValueType<T>(String name, String range, Function<String, T> 
         return new ConfigValueType<>(
                 "list",
                 "`client`, `internal`, `quorum`, `metrics` and `console`, separated by commas;"
-                    + " `true` for all; `false` for none",
+                        + " `true` for all; `false` for none",
                 text ->
                         switch (text) {
                             case "true" -> Set.of(Listener.values());

@@ -137,7 +137,19 @@ public enum NodeMetric {
             "counter",
             "Kafka protocol connections that this node closed, by `cause`: `request` (a request"
                 + " could not be parsed or responded to), `idle` (the client neither sent requests"
-                + " nor read responses), or `internal_error` (see the node's log)."),
+                + " nor read responses), `authentication` (the client did not log in),"
+                + " `credentials_expired` (its session, certificate, token or password has ended),"
+                + " or `internal_error` (see the node's log)."),
+    LOGINS(
+            "weir_authentication_logins_total",
+            "counter",
+            "Successful logins, by `mechanism`. A connection counts once for each credential, and"
+                + " again when it re-authenticates."),
+    LOGIN_FAILURES(
+            "weir_authentication_failures_total",
+            "counter",
+            "Refused logins, by `mechanism` and `cause`. See Troubleshooting in"
+                + " `docs/guides/authentication.md`."),
     REPLICATION_SENT(
             "weir_replication_sent_bytes_total",
             "counter",

@@ -48,7 +48,8 @@ public final class NodeMetrics implements RequestMeters, ReplicationLinkMeters, 
         Duration.ofSeconds(3)
     };
 
-    private static final List<String> KAFKA_CAUSES = List.of("request", "idle", "internal_error");
+    private static final List<String> KAFKA_CAUSES =
+            List.of("request", "idle", "authentication", "credentials_expired", "internal_error");
     private static final List<String> STREAM_APIS = List.of("produce", "fetch", "group", "watch");
 
     private final PrometheusMeterRegistry registry =
@@ -89,6 +90,8 @@ public final class NodeMetrics implements RequestMeters, ReplicationLinkMeters, 
         gauge(NodeMetric.NODE_CONNECTIONS, nodeConnections::get);
         gauge(NodeMetric.REPLICATION_LINKS, replicationLinks::get);
         gauge(NodeMetric.KAFKA_CONNECTIONS, kafkaConnections::get);
+        counter(NodeMetric.LOGINS, "mechanism", "certificate");
+        loginFailures("none", "no_credentials");
         for (var cause : KAFKA_CAUSES) {
             kafkaClosed.put(cause, counter(NodeMetric.KAFKA_CLOSED, "cause", cause));
         }
@@ -306,9 +309,26 @@ public final class NodeMetrics implements RequestMeters, ReplicationLinkMeters, 
                 .increment(count);
     }
 
+    /// Counts a successful login.
+    public void login(String mechanism) {
+        counter(NodeMetric.LOGINS, "mechanism", mechanism).increment();
+    }
+
+    /// Counts a refused login. Both labels must come from a fixed set.
+    public void loginFailed(String mechanism, String cause) {
+        loginFailures(mechanism, cause).increment();
+    }
+
+    private Counter loginFailures(String mechanism, String cause) {
+        return Counter.builder(NodeMetric.LOGIN_FAILURES.meterName())
+                .description(NodeMetric.LOGIN_FAILURES.description())
+                .tags("mechanism", mechanism, "cause", cause)
+                .register(registry);
+    }
+
     /// Counts a Kafka protocol connection that the node closed.
     ///
-    /// @param cause `request`, `idle` or `internal_error`
+    /// @param cause one of the causes of [NodeMetric#KAFKA_CLOSED]
     public void kafkaClosed(String cause) {
         var closed = kafkaClosed.get(cause);
         if (closed == null) {

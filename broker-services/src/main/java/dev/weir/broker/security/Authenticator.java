@@ -5,8 +5,9 @@ import org.jspecify.annotations.Nullable;
 
 import java.net.SocketAddress;
 
-/// Determines the principal of a client's connection, for every protocol. Only the node that the
-/// client connects to consults it; other nodes receive the principal in the [RequestContext].
+/// Names a client that presents no credentials to an open listener, for
+/// [dev.weir.broker.security.authn.AuthenticationService]. Tests use it to act as a user without
+/// TLS.
 ///
 /// Implementations must be thread-safe and must not block, because they are called on network
 /// threads.

@@ -6,6 +6,7 @@ import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.StreamErrors;
+import dev.weir.broker.grpc.ExpiringStream;
 import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.net.ApiErrorMapper;
@@ -55,6 +56,7 @@ final class MetadataWatchStream implements OpenStreamRegistry.Stream {
 
     /// Starts to send the events of a watch, and closes it when the stream ends.
     void start(MetadataReadService.Watch opened) {
+        ExpiringStream.register(this);
         call.setOnReadyHandler(this::onAvailable);
         call.setOnCancelHandler(() -> submit(this::close));
         submit(

@@ -14,6 +14,7 @@ import dev.weir.broker.fetch.FetchStream;
 import dev.weir.broker.fetch.ReadBounds;
 import dev.weir.broker.fetch.ReadTarget;
 import dev.weir.broker.fetch.SubscriptionRequest;
+import dev.weir.broker.grpc.ExpiringStream;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.routing.PartitionCountNotifier.PartitionCount;
@@ -54,6 +55,7 @@ final class GrpcFetchStream implements StreamObserver<FetchRequest>, FetchStream
         call.setOnReadyHandler(stream::onTransportReady);
         call.setOnCancelHandler(stream::onTransportClosed);
         call.setOnCloseHandler(stream::onTransportClosed);
+        ExpiringStream.register(stream);
         stream.start();
     }
 

@@ -6,6 +6,7 @@ import dev.weir.api.v1.ConsumeResponse;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.grpc.ExpiringStream;
 import dev.weir.broker.grpc.InProcessGrpcServer;
 import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.MemoryBudget;
@@ -111,6 +112,7 @@ public record ConsumeStreamFactory(
                                     + " node"));
         }
         streams.add(stream);
+        ExpiringStream.register(stream);
         resources.meters(caller).streams("group", 1);
         var _ =
                 Thread.ofVirtual()

@@ -10,6 +10,7 @@ import dev.weir.broker.group.GroupService;
 import dev.weir.broker.group.MemberStream;
 import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.wire.GroupMembershipMessages;
+import dev.weir.broker.grpc.ExpiringStream;
 import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.net.ApiErrorMapper;
@@ -49,6 +50,7 @@ final class JoinStream
         if (!caller.isForwarded()) {
             streams.add(this);
         }
+        ExpiringStream.register(this);
         meters.streams("group", 1);
         call.request(1);
     }

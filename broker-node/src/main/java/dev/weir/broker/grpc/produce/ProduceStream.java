@@ -11,6 +11,7 @@ import dev.weir.api.v1.RecordPosition;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.error.StreamErrors;
+import dev.weir.broker.grpc.ExpiringStream;
 import dev.weir.broker.grpc.StreamOutbox;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.limits.OpenStreamRegistry;
@@ -92,6 +93,7 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
         call.setOnReadyHandler(outbox::onReady);
         call.setOnCancelHandler(this::onCancelled);
         context.streams().add(this);
+        ExpiringStream.register(this);
         context.meters(caller).streams("produce", 1);
         idleTimeout.start();
         call.request(1);

@@ -71,6 +71,8 @@ import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequest
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderPartition;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderTopic;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.UnregisterBrokerRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -163,6 +165,10 @@ record KafkaRows(SecretTopicCluster cluster) {
                                 new ApiVersionsRequestData()
                                         .setClientSoftwareName("test")
                                         .setClientSoftwareVersion("1")),
+                row(
+                        KafkaApi.SASL_HANDSHAKE,
+                        _ -> new SaslHandshakeRequestData().setMechanism("PLAIN")),
+                row(KafkaApi.SASL_AUTHENTICATE, _ -> new SaslAuthenticateRequestData()),
                 row(KafkaApi.METADATA, _ -> new MetadataRequestData().setTopics(null))
                         .with(LISTS_TOPICS),
                 row(KafkaApi.METADATA, _ -> new MetadataRequestData())

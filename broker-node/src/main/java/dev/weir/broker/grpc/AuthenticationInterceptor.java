@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc;
+
+import dev.weir.broker.limits.NodeReadiness;
+import dev.weir.broker.net.ProtocolDetector;
+import dev.weir.broker.security.authn.AuthenticationService;
+import dev.weir.broker.security.authn.ClientInfo;
+import dev.weir.broker.security.authn.ConnectionAuthenticator;
+import dev.weir.broker.security.authn.LoginFailure;
+import dev.weir.broker.security.authn.LoginResult;
+import dev.weir.broker.security.authn.LoginResult.Login;
+import dev.weir.broker.security.authn.LoginResult.Rejected;
+import dev.weir.broker.security.authn.Mechanism;
+
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerBuilder;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerTransportFilter;
+import io.grpc.health.v1.HealthGrpc;
+import io.netty.channel.Channel;
+
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+
+/// Authenticates every call at the client listener of a node that has `tls.dir`, except health
+/// checks.
+///
+/// It runs before all other interceptors, so a refused client learns nothing about the cluster. No
+/// request message is read until the credentials have been verified.
+///
+/// Thread-safe.
+final class AuthenticationInterceptor implements ServerInterceptor {
+
+    private static final Metadata.Key<String> AUTHORIZATION =
+            Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+    private static final Attributes.Key<ConnectionAuthenticator> CONNECTION =
+            Attributes.Key.create("weir-authenticator");
+
+    private final AuthenticationService authentication;
+    private final NodeReadiness state;
+
+    private AuthenticationInterceptor(AuthenticationService authentication, NodeReadiness state) {
+        this.authentication = authentication;
+        this.state = state;
+    }
+
+    /// Adds the interceptor to a server. It must be added last, in order to run first.
+    static void install(
+            ServerBuilder<?> server, AuthenticationService authentication, NodeReadiness state) {
+        server.intercept(new AuthenticationInterceptor(authentication, state));
+        server.addTransportFilter(
+                new ServerTransportFilter() {
+                    @Override
+                    public Attributes transportReady(Attributes connection) {
+                        var client =
+                                ClientInfo.of(
+                                        CallerInterceptor.PROTOCOL,
+                                        connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
+                                        connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
+                        return connection.toBuilder()
+                                .set(CONNECTION, authentication.connect(client))
+                                .build();
+                    }
+                });
+    }
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        if (HealthGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName())) {
+
+            return next.startCall(call, headers);
+        }
+        // A node that is starting may not know the user yet.
+        var notReady = state.rejection();
+        if (notReady.isPresent()) {
+            return CallerInterceptor.reject(call, notReady.get());
+        }
+
+        var result =
+                authenticate(Objects.requireNonNull(call.getAttributes().get(CONNECTION)), headers);
+        if (result.isDone()) {
+            return start(result.join(), call, headers, next);
+        }
+        var deferred = new DeferredCallListener<>(call);
+        var eventLoop = Context.current().fixedContextExecutor(channel(call).eventLoop());
+        var _ =
+                result.thenAcceptAsync(
+                        done -> deferred.start(() -> start(done, call, headers, next)), eventLoop);
+        return deferred;
+    }
+
+    private static CompletableFuture<LoginResult> authenticate(
+            ConnectionAuthenticator connection, Metadata headers) {
+        var values = headers.removeAll(AUTHORIZATION);
+        if (values == null) {
+            return CompletableFuture.completedFuture(connection.authenticate());
+        }
+        var each = values.iterator();
+        var first = each.next();
+        return each.hasNext()
+                ? connection.refuse(Mechanism.NONE, LoginFailure.MALFORMED)
+                : connection.authenticate(first);
+    }
+
+    private <Q, A> ServerCall.Listener<Q> start(
+            LoginResult result,
+            ServerCall<Q, A> call,
+            Metadata headers,
+            ServerCallHandler<Q, A> next) {
+        return switch (result) {
+            case Rejected(var failure, _) -> {
+                ServerCall.Listener<Q> ignoring = CallerInterceptor.reject(call, failure.error());
+                if (failure == LoginFailure.EXPIRED_CERTIFICATE) {
+                    closeConnection(call);
+                }
+                yield ignoring;
+            }
+            case Login login -> {
+                var context =
+                        Context.current().withValue(CallerInterceptor.PRINCIPAL, login.principal());
+                yield login.isAnonymous()
+                                || call.getMethodDescriptor().getType()
+                                        == MethodDescriptor.MethodType.UNARY
+                        ? Contexts.interceptCall(context, call, headers, next)
+                        : new ExpiringStream<>(call, login)
+                                .start(authentication, context, headers, next);
+            }
+        };
+    }
+
+    /// Sends GOAWAY, so that the client's next call opens a connection with its current
+    /// certificate. Calls in progress continue.
+    static void closeConnection(ServerCall<?, ?> call) {
+        var _ = channel(call).close();
+    }
+
+    static Channel channel(ServerCall<?, ?> call) {
+        return Objects.requireNonNull(call.getAttributes().get(ProtocolDetector.CHANNEL));
+    }
+}

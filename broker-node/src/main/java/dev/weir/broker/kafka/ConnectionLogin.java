@@ -1,0 +1,383 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka;
+
+import dev.weir.broker.limits.MemoryBudget;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.authn.AuthenticationService;
+import dev.weir.broker.security.authn.ClientInfo;
+import dev.weir.broker.security.authn.ConnectionAuthenticator;
+import dev.weir.broker.security.authn.LoginFailure;
+import dev.weir.broker.security.authn.LoginResult.Login;
+import dev.weir.broker.security.authn.LoginResult.Rejected;
+import dev.weir.broker.security.authn.Mechanism;
+import dev.weir.broker.security.authn.SaslExchange;
+import dev.weir.broker.security.authn.SaslExchange.Step;
+import dev.weir.kafka.KafkaApi;
+import dev.weir.metadata.common.Endpoint;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.handler.ssl.SslHandler;
+
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslAuthenticateResponseData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.message.SaslHandshakeResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.protocol.Readable;
+import org.jspecify.annotations.Nullable;
+
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
+
+/// Tracks the login of one Kafka connection at the client listener of a node that has `tls.dir`:
+/// the SASL exchange, re-authentication (KIP-368), and the end of the session.
+///
+/// The principal is that of the SASL login if the client starts with one, and otherwise that of its
+/// certificate. It cannot change once a request has been served, because fetch sessions and a
+/// gateway's connections belong to it. Every failure of SASL closes the connection.
+///
+/// Not thread-safe: confined to the connection's event loop.
+final class ConnectionLogin implements AutoCloseable {
+
+    /// The size of the largest request of a client that has not logged in.
+    static final int MAX_REQUEST_BYTES = AuthenticationService.MAX_TOKEN_BYTES + (4 << 10);
+
+    private static final long LOGIN_TIMEOUT_MS = 10_000;
+
+    /// A client logs in again only after its open requests, so it gets this long after the last
+    /// one.
+    private static final long SESSION_GRACE_MS = 500;
+
+    private static final String NOT_AUTHENTICATED = "authentication";
+    private static final String EXPIRED = "credentials_expired";
+
+    private final Shared shared;
+    private final KafkaConnection host;
+    private final Channel channel;
+    private final ConnectionAuthenticator authenticator;
+
+    private @Nullable Login login;
+    private Mechanism mechanism = Mechanism.NONE;
+    private @Nullable SaslExchange exchange;
+    private @Nullable RawTokenReader rawTokens;
+    private boolean isBusy;
+    private boolean isDenied;
+    private boolean isSessionOver;
+    private @Nullable Future<?> loginTimer;
+    private @Nullable Future<?> sessionTimer;
+    private AuthenticationService.@Nullable Watch watch;
+
+    /// The dependencies of all connections of a listener.
+    ///
+    /// @param budget holds the requests of clients that have not logged in, so that they cannot
+    ///   take the memory of the others
+    record Shared(
+            AuthenticationService service, UnauthenticatedResponses denials, MemoryBudget budget) {
+
+        private static final int BUDGET_BYTES = 8 << 20;
+
+        Shared(AuthenticationService service, Endpoint advertised) {
+            this(service, new UnauthenticatedResponses(advertised), new MemoryBudget(BUDGET_BYTES));
+        }
+    }
+
+    /// @param channel its TLS handshake, if any, must be complete
+    ConnectionLogin(Shared shared, KafkaConnection host, Channel channel) {
+        this.shared = shared;
+        this.host = host;
+        this.channel = channel;
+        var tls = channel.pipeline().get(SslHandler.class);
+        var session = tls == null ? null : tls.engine().getSession();
+        authenticator =
+                shared.service.connect(
+                        ClientInfo.of(host.caller().protocol(), channel.remoteAddress(), session));
+        if (isRestricted()) {
+            startLoginTimer();
+        }
+    }
+
+    /// Returns whether [#MAX_REQUEST_BYTES] and [#budget] apply.
+    boolean isRestricted() {
+        return login == null && !authenticator.hasImplicitLogin();
+    }
+
+    MemoryBudget budget() {
+        return shared.budget;
+    }
+
+    /// Returns whether reading must pause, because a login's outcome determines how to read on.
+    boolean isBusy() {
+        return isBusy;
+    }
+
+    /// Decides whether a request may reach its handler. If not, responds to it or closes the
+    /// connection.
+    ///
+    /// @throws RuntimeException if the request is refused and its body is malformed
+    boolean admit(KafkaApi api, Readable body, KafkaCall call) {
+        if (api == KafkaApi.SASL_HANDSHAKE || api == KafkaApi.SASL_AUTHENTICATE) {
+            return true;
+        }
+        if (exchange != null) {
+            refuse(LoginFailure.OUT_OF_ORDER, call::completeWithoutResponse);
+            return false;
+        }
+        if (api == KafkaApi.API_VERSIONS) {
+            return true;
+        }
+        if (isSessionOver) {
+            host.disconnect(EXPIRED, "the SASL session has ended");
+            call.completeWithoutResponse();
+            return false;
+        }
+        return login != null || admitWithoutSasl(api, body, call);
+    }
+
+    private boolean admitWithoutSasl(KafkaApi api, Readable body, KafkaCall call) {
+        switch (authenticator.authenticate()) {
+            case Login accepted -> accept(accepted);
+            case Rejected(var failure, _) -> {
+                isDenied = true;
+                var response = shared.denials.create(api, call.version(), body, failure);
+                if (response == null || failure == LoginFailure.EXPIRED_CERTIFICATE) {
+                    host.disconnect(NOT_AUTHENTICATED, failure.message());
+                    call.completeWithoutResponse();
+                } else {
+                    call.respond(response);
+                }
+            }
+        }
+        return login != null;
+    }
+
+    /// Handles `SaslHandshake`. After version 0, the client sends its messages without request
+    /// headers.
+    void handshake(SaslHandshakeRequestData request, KafkaCall call) {
+        var enabled = authenticator.saslMechanisms();
+        var response =
+                new SaslHandshakeResponseData()
+                        .setMechanisms(enabled.stream().map(Mechanism::label).toList());
+        if (exchange != null) {
+            refuse(
+                    LoginFailure.OUT_OF_ORDER,
+                    () -> call.respond(response.setErrorCode(Errors.ILLEGAL_SASL_STATE.code())));
+            return;
+        }
+        mechanism =
+                enabled.stream()
+                        .filter(each -> each.label().equals(request.mechanism()))
+                        .findAny()
+                        .orElse(Mechanism.NONE);
+        if (mechanism == Mechanism.NONE) {
+            refuse(
+                    LoginFailure.UNSUPPORTED_MECHANISM,
+                    () ->
+                            call.respond(
+                                    response.setErrorCode(
+                                            Errors.UNSUPPORTED_SASL_MECHANISM.code())));
+            return;
+        }
+        exchange = authenticator.startSasl(mechanism, login == null ? null : login.principal());
+        rawTokens = call.version() == 0 ? new RawTokenReader(MAX_REQUEST_BYTES) : null;
+        startLoginTimer();
+        call.respond(response);
+    }
+
+    /// Handles `SaslAuthenticate`.
+    void authenticate(SaslAuthenticateRequestData request, KafkaCall call) {
+        if (exchange == null) {
+            refuse(
+                    LoginFailure.OUT_OF_ORDER,
+                    () ->
+                            call.respond(
+                                    error(Errors.ILLEGAL_SASL_STATE, LoginFailure.OUT_OF_ORDER)));
+            return;
+        }
+        evaluate(
+                request.authBytes(),
+                (message, lifetimeMs) ->
+                        call.respond(
+                                new SaslAuthenticateResponseData()
+                                        .setErrorMessage(null)
+                                        .setAuthBytes(message)
+                                        .setSessionLifetimeMs(lifetimeMs)),
+                failure -> {
+                    // Clients never retry after an error, but do after a closed connection.
+                    if (failure.isTemporary()) {
+                        call.completeWithoutResponse();
+                    } else {
+                        call.respond(error(Errors.SASL_AUTHENTICATION_FAILED, failure));
+                    }
+                });
+    }
+
+    private static SaslAuthenticateResponseData error(Errors code, LoginFailure failure) {
+        return new SaslAuthenticateResponseData()
+                .setErrorCode(code.code())
+                .setErrorMessage(failure.message());
+    }
+
+    /// Consumes bytes if the client is sending SASL messages without request headers.
+    ///
+    /// @return false if the bytes belong to a request
+    boolean readRawToken(ByteBuf bytes) {
+        if (rawTokens == null) {
+            return false;
+        }
+        byte[] token;
+        try {
+            token = rawTokens.read(bytes);
+        } catch (IllegalArgumentException _) {
+            refuseOversized();
+            return true;
+        }
+        if (token != null) {
+            evaluate(token, (message, _) -> sendRawToken(message), _ -> {});
+        }
+        return true;
+    }
+
+    private void sendRawToken(byte[] message) {
+        var frame = channel.alloc().buffer().writeInt(message.length).writeBytes(message);
+        var _ = host.handlerContext().writeAndFlush(frame);
+        host.processInbound();
+    }
+
+    /// Closes the connection because a request exceeds [#MAX_REQUEST_BYTES].
+    void refuseOversized() {
+        refuse(LoginFailure.MALFORMED, () -> {});
+    }
+
+    /// @param reply receives the next message for the client, and the session's lifetime in
+    ///   milliseconds
+    private void evaluate(
+            byte[] message, ObjLongConsumer<byte[]> reply, Consumer<LoginFailure> onRefused) {
+        await(
+                Objects.requireNonNull(exchange).evaluate(message),
+                step -> {
+                    switch (step) {
+                        case Step.Challenge challenge -> {
+                            isBusy = false;
+                            reply.accept(challenge.message(), 0);
+                        }
+                        case Step.Finished(Login accepted, var last) -> {
+                            isBusy = false;
+                            reply.accept(last, startSession(accepted));
+                        }
+                        case Step.Finished(Rejected(var failure, _), _) -> {
+                            host.disconnect(NOT_AUTHENTICATED, failure.message());
+                            onRefused.accept(failure);
+                        }
+                    }
+                });
+    }
+
+    /// Records a failure, and after its delay runs `respond` and closes the connection.
+    private void refuse(LoginFailure failure, Runnable respond) {
+        await(
+                authenticator.refuse(mechanism, failure),
+                _ -> {
+                    host.disconnect(NOT_AUTHENTICATED, failure.message());
+                    respond.run();
+                });
+    }
+
+    private <T> void await(CompletableFuture<T> result, Consumer<T> then) {
+        isBusy = true;
+        var _ =
+                result.thenAcceptAsync(
+                        value -> {
+                            if (!host.isEnded()) {
+                                then.accept(value);
+                            }
+                        },
+                        channel.eventLoop());
+    }
+
+    /// Returns the session's lifetime in milliseconds, or 0 if it is unlimited.
+    private long startSession(Login accepted) {
+        accept(accepted);
+        long lifetimeMs = shared.service.sessionLifetimeMs(accepted);
+        if (lifetimeMs > 0) {
+            sessionTimer = schedule(() -> endSession(false), lifetimeMs);
+        }
+        return lifetimeMs;
+    }
+
+    private void accept(Login accepted) {
+        close();
+        login = accepted;
+        exchange = null;
+        rawTokens = null;
+        isSessionOver = false;
+        var caller = host.caller();
+        host.setCaller(
+                RequestContext.ofConnection(
+                        accepted.principal(),
+                        caller.protocol(),
+                        caller.address(),
+                        caller.source()));
+        // A token's expiry only ends the session, which the client can renew.
+        if (accepted.mechanism() != Mechanism.OAUTHBEARER) {
+            watch = shared.service.watch(accepted, () -> host.execute(() -> revoke(accepted)));
+        }
+    }
+
+    private void revoke(Login ended) {
+        if (ended.equals(login) && !host.isEnded()) {
+            host.disconnect(EXPIRED, "the certificate has expired, or the password has changed");
+        }
+    }
+
+    /// Admits no further request, and closes the connection if the client does not log in again.
+    /// Open requests are not interrupted.
+    private void endSession(boolean wasIdle) {
+        isSessionOver = true;
+        boolean isIdle = exchange == null && !host.hasOpenRequests();
+        if (isIdle && wasIdle) {
+            host.disconnect(EXPIRED, "the SASL session has ended");
+        } else {
+            sessionTimer = schedule(() -> endSession(isIdle), SESSION_GRACE_MS);
+        }
+    }
+
+    private void startLoginTimer() {
+        if (loginTimer == null) {
+            loginTimer = schedule(this::onLoginTimeout, LOGIN_TIMEOUT_MS);
+        }
+    }
+
+    private void onLoginTimeout() {
+        // The refusal of a client without credentials has already been recorded.
+        if (!isDenied || exchange != null) {
+            var _ = authenticator.refuse(mechanism, LoginFailure.TIMEOUT);
+        }
+        host.disconnect(NOT_AUTHENTICATED, LoginFailure.TIMEOUT.message());
+        // Do not wait for a client that does not read.
+        var _ = host.handlerContext().close();
+    }
+
+    private Future<?> schedule(Runnable task, long delayMs) {
+        return channel.eventLoop().schedule(task, delayMs, TimeUnit.MILLISECONDS);
+    }
+
+    /// Cancels the timers and the watch.
+    @Override
+    public void close() {
+        if (loginTimer != null) {
+            loginTimer.cancel(false);
+            loginTimer = null;
+        }
+        if (sessionTimer != null) {
+            sessionTimer.cancel(false);
+        }
+        if (watch != null) {
+            watch.close();
+        }
+    }
+}

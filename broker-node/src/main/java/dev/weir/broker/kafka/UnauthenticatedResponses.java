@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka;
+
+import dev.weir.broker.security.authn.LoginFailure;
+import dev.weir.kafka.KafkaApi;
+import dev.weir.metadata.common.Endpoint;
+
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.protocol.Readable;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.jspecify.annotations.Nullable;
+
+/// Creates the responses to a client that has not logged in. They are built from the request alone,
+/// and carry the authorization error that clients report at once for that API. A closed connection
+/// would look to them like an unavailable broker.
+///
+/// @param advertised the address at which clients reach this node
+record UnauthenticatedResponses(Endpoint advertised) {
+
+    /// Stands in for this node's id.
+    private static final int BROKER_ID = 0;
+
+    /// Returns null if the request has no response.
+    ///
+    /// @throws RuntimeException if the body is malformed
+    @Nullable ApiMessage create(KafkaApi api, short version, Readable body, LoginFailure failure) {
+        var request = AbstractRequest.parseRequest(ApiKeys.forId(api.key()), version, body).request;
+        var response = request.getErrorResponse(0, errorOf(api).exception(failure.message()));
+        if (response == null) {
+            return null;
+        }
+        // Kafka's Java client ignores a response without brokers.
+        if (response.data() instanceof MetadataResponseData metadata) {
+            metadata.setErrorCode(Errors.NONE.code()).setControllerId(BROKER_ID);
+            metadata.brokers()
+                    .add(
+                            new MetadataResponseData.MetadataResponseBroker()
+                                    .setNodeId(BROKER_ID)
+                                    .setHost(advertised.host())
+                                    .setPort(advertised.port()));
+        }
+        return response.data();
+    }
+
+    private static Errors errorOf(KafkaApi api) {
+        return switch (api) {
+            case PRODUCE,
+                    FETCH,
+                    LIST_OFFSETS,
+                    METADATA,
+                    CREATE_TOPICS,
+                    DELETE_TOPICS,
+                    DELETE_RECORDS,
+                    OFFSET_FOR_LEADER_EPOCH,
+                    CREATE_PARTITIONS,
+                    DESCRIBE_PRODUCERS,
+                    DESCRIBE_TOPIC_PARTITIONS ->
+                    Errors.TOPIC_AUTHORIZATION_FAILED;
+            case OFFSET_COMMIT,
+                    OFFSET_FETCH,
+                    FIND_COORDINATOR,
+                    JOIN_GROUP,
+                    HEARTBEAT,
+                    LEAVE_GROUP,
+                    SYNC_GROUP,
+                    DESCRIBE_GROUPS,
+                    DELETE_GROUPS,
+                    OFFSET_DELETE,
+                    CONSUMER_GROUP_HEARTBEAT,
+                    CONSUMER_GROUP_DESCRIBE ->
+                    Errors.GROUP_AUTHORIZATION_FAILED;
+            case DESCRIBE_TRANSACTIONS -> Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+            default -> Errors.CLUSTER_AUTHORIZATION_FAILED;
+        };
+    }
+}

@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.security.authn;
+
+import dev.weir.broker.security.authn.LoginResult.Login;
+import dev.weir.broker.security.authn.LoginResult.Rejected;
+import dev.weir.mailbox.NamedThreadFactory;
+import dev.weir.mailbox.StreamTimer;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/// Checks the credentials of a node that has `tls.dir`, and watches them for expiry. It starts its
+/// threads at the first password or token, and ends them when they are idle.
+///
+/// Thread-safe; never blocks.
+final class CredentialChecker implements AutoCloseable {
+
+    private static final int THREADS = 2;
+    private static final int MAX_PASSWORD_CHARS = 4_096;
+
+    private final ScheduledThreadPoolExecutor pool =
+            new ScheduledThreadPoolExecutor(
+                    THREADS,
+                    new NamedThreadFactory("weir-login"),
+                    new ThreadPoolExecutor.DiscardPolicy());
+    private final LoginQueue queue = new LoginQueue(this::schedule, StreamTimer::nowMs);
+    private final Set<Watch> passwordWatches = ConcurrentHashMap.newKeySet();
+    private final AtomicBoolean isRecheckDue = new AtomicBoolean();
+    private final StoredPasswords passwords;
+    private final @Nullable TokenVerifier tokens;
+    private final LoginRecorder recorder;
+    private final long failureDelayMs;
+
+    /// @param tokens null if tokens are not enabled
+    /// @param failureDelayMs the minimum time that a refused login takes
+    CredentialChecker(
+            StoredPasswords passwords,
+            @Nullable TokenSettings tokens,
+            LoginRecorder recorder,
+            long failureDelayMs) {
+        pool.setKeepAliveTime(1, TimeUnit.MINUTES);
+        pool.allowCoreThreadTimeOut(true);
+        pool.setRemoveOnCancelPolicy(true);
+        this.passwords = passwords;
+        this.tokens = tokens == null ? null : new TokenVerifier(tokens, queue, this::schedule);
+        this.recorder = recorder;
+        this.failureDelayMs = failureDelayMs;
+    }
+
+    LoginRecorder recorder() {
+        return recorder;
+    }
+
+    boolean acceptsTokens() {
+        return tokens != null;
+    }
+
+    CompletableFuture<LoginResult> checkPassword(
+            ClientInfo client, String user, String password, Mechanism mechanism) {
+        if (!client.isEncrypted()) {
+            return refuse(LoginFailure.PLAINTEXT);
+        }
+        if (user.isEmpty()
+                || password.isEmpty()
+                || user.length() + password.length() > MAX_PASSWORD_CHARS) {
+            return refuse(LoginFailure.INVALID_PASSWORD);
+        }
+        return queue.submit(
+                client.network(), user, () -> passwords.check(user, password, mechanism));
+    }
+
+    CompletableFuture<LoginResult> checkToken(
+            ClientInfo client, String token, Mechanism mechanism) {
+        if (!client.isEncrypted()) {
+            return refuse(LoginFailure.PLAINTEXT);
+        }
+        return tokens == null
+                ? refuse(LoginFailure.UNSUPPORTED_MECHANISM)
+                : tokens.verify(client.network(), token, mechanism);
+    }
+
+    SaslExchange scram(ClientInfo client, Mechanism mechanism) {
+        return new ScramExchange(
+                mechanism, passwords, (user, check) -> queue.submit(client.network(), user, check));
+    }
+
+    static CompletableFuture<LoginResult> refuse(LoginFailure failure) {
+        return CompletableFuture.completedFuture(new Rejected(failure));
+    }
+
+    /// Returns `result` once the failure delay has passed since `startMs`. Counting from the start
+    /// of the check hides how long it took.
+    <T> CompletableFuture<T> afterFailureDelay(long startMs, T result) {
+        var delayed = new CompletableFuture<T>();
+        schedule(() -> delayed.complete(result), startMs + failureDelayMs - StreamTimer.nowMs());
+        return delayed;
+    }
+
+    boolean isValid(Login login) {
+        var password = login.password();
+        return System.currentTimeMillis() < login.expiresAtMs()
+                && (password == null || passwords.isCurrent(login.principal().name(), password));
+    }
+
+    /// See [AuthenticationService#watch].
+    AuthenticationService.Watch watch(Login login, Runnable onEnded) {
+        var watch = new Watch(login, onEnded);
+        if (login.password() != null) {
+            passwordWatches.add(watch);
+        }
+        watch.check();
+        return watch;
+    }
+
+    /// Ends the logins whose passwords have changed. Only enqueues work.
+    void onPasswordsChanged() {
+        if (!passwordWatches.isEmpty() && isRecheckDue.compareAndSet(false, true)) {
+            pool.execute(
+                    () -> {
+                        isRecheckDue.set(false);
+                        passwordWatches.forEach(Watch::check);
+                    });
+        }
+    }
+
+    private void schedule(Runnable task, long delayMs) {
+        var _ = pool.schedule(task, delayMs, TimeUnit.MILLISECONDS);
+    }
+
+    @Override
+    public void close() {
+        pool.shutdownNow();
+    }
+
+    private final class Watch implements AuthenticationService.Watch {
+
+        private final Login login;
+        private final Runnable onEnded;
+        private @Nullable Future<?> timer;
+        private boolean isClosed;
+
+        Watch(Login login, Runnable onEnded) {
+            this.login = login;
+            this.onEnded = onEnded;
+        }
+
+        /// Schedules the next check. The timer's clock is not the wall clock, so it may fire early.
+        synchronized void check() {
+            if (isClosed) {
+                return;
+            }
+            if (!isValid(login)) {
+                close();
+                pool.execute(onEnded);
+            } else if (login.expiresAtMs() != Login.NEVER) {
+                timer =
+                        pool.schedule(
+                                this::check,
+                                login.expiresAtMs() - System.currentTimeMillis(),
+                                TimeUnit.MILLISECONDS);
+            }
+        }
+
+        @Override
+        public synchronized void close() {
+            isClosed = true;
+            passwordWatches.remove(this);
+            if (timer != null) {
+                timer.cancel(false);
+            }
+        }
+    }
+}

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.security.authn;
+
+import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.authn.LoginResult.Login;
+import dev.weir.broker.security.authn.LoginResult.Rejected;
+
+import org.apache.kafka.common.security.scram.ScramCredential;
+import org.apache.kafka.common.security.scram.internals.ScramFormatter;
+import org.apache.kafka.common.security.scram.internals.ScramMechanism;
+import org.jspecify.annotations.Nullable;
+
+import java.nio.charset.StandardCharsets;
+import java.security.InvalidKeyException;
+import java.security.NoSuchAlgorithmException;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.IntStream;
+
+/// Checks passwords against the users' SCRAM verifiers in the metadata.
+///
+/// A user who does not exist gets a decoy verifier that no password matches. Its salt is derived
+/// from the cluster id, which clients learn only after a login, so it is the same on every node and
+/// at every attempt. Its form and iteration count are those of an existing user.
+///
+/// Thread-safe.
+final class StoredPasswords {
+
+    private static final List<Mechanism> MECHANISMS =
+            List.of(Mechanism.SCRAM_SHA_256, Mechanism.SCRAM_SHA_512);
+
+    /// Kafka's tools write salts as numbers in base 36.
+    private static final String TEXT_SALT_DIGITS = "0123456789abcdefghijklmnopqrstuvwxyz";
+
+    private static final int DEFAULT_SALT_BYTES = 32;
+
+    private final Source source;
+    private final byte[] decoyKey;
+
+    /// The current verifiers.
+    interface Source {
+        @Nullable ScramCredential find(String user, Mechanism mechanism);
+
+        /// Returns the name of the first user, or an empty string if there is none.
+        String firstUser();
+    }
+
+    /// A verifier for a claimed name.
+    ///
+    /// @param isDecoy whether the name has no password for this mechanism
+    record Verifier(
+            String user, Mechanism mechanism, ScramCredential credential, boolean isDecoy) {}
+
+    StoredPasswords(Source source, UUID clusterId) {
+        this.source = source;
+        this.decoyKey = clusterId.toString().getBytes(StandardCharsets.UTF_8);
+    }
+
+    static ScramFormatter formatter(Mechanism mechanism) {
+        try {
+            return new ScramFormatter(ScramMechanism.forMechanismName(mechanism.label()));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /// Returns the user's verifier, or a decoy. Both take the same time.
+    Verifier verifier(String user, Mechanism mechanism) {
+        var decoy = decoy(user, mechanism);
+        var stored = find(user, mechanism);
+        return new Verifier(user, mechanism, stored == null ? decoy : stored, stored == null);
+    }
+
+    /// Checks a password against each of the user's verifiers. Takes milliseconds.
+    LoginResult check(String user, String password, Mechanism presentedBy) {
+        var model = exists(user) ? user : source.firstUser();
+        for (var mechanism : MECHANISMS) {
+            if (find(model, mechanism) == null) {
+                continue;
+            }
+            var verifier = verifier(user, mechanism);
+            var result = conclude(verifier, storedKey(verifier, password), presentedBy);
+            if (result instanceof Login) {
+                return result;
+            }
+        }
+        return rejection(user);
+    }
+
+    /// Compares the stored key that a client's password or proof yields with the user's current
+    /// one.
+    LoginResult conclude(Verifier verifier, byte[] storedKey, Mechanism presentedBy) {
+        var presented = new PasswordVersion(verifier.mechanism, storedKey);
+        return isCurrent(verifier.user, presented) && !verifier.isDecoy
+                ? new Login(new Principal.User(verifier.user), presentedBy, Login.NEVER, presented)
+                : rejection(verifier.user);
+    }
+
+    /// Returns whether the user still has this password.
+    boolean isCurrent(String user, PasswordVersion password) {
+        var stored = find(user, password.mechanism());
+        return stored != null
+                && password.equals(new PasswordVersion(password.mechanism(), stored.storedKey()));
+    }
+
+    private Rejected rejection(String user) {
+        return new Rejected(LoginFailure.INVALID_PASSWORD, exists(user) ? user : "");
+    }
+
+    private boolean exists(String user) {
+        return MECHANISMS.stream().anyMatch(mechanism -> find(user, mechanism) != null);
+    }
+
+    private @Nullable ScramCredential find(String user, Mechanism mechanism) {
+        return user.equalsIgnoreCase(Principal.ANONYMOUS.name())
+                ? null
+                : source.find(user, mechanism);
+    }
+
+    private static byte[] storedKey(Verifier verifier, String password) {
+        try {
+            var formatter = formatter(verifier.mechanism);
+            var salted =
+                    formatter.saltedPassword(
+                            password, verifier.credential.salt(), verifier.credential.iterations());
+            return formatter.storedKey(formatter.clientKey(salted));
+        } catch (InvalidKeyException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private ScramCredential decoy(String user, Mechanism mechanism) {
+        var model = find(source.firstUser(), mechanism);
+        var salt = new byte[model == null ? DEFAULT_SALT_BYTES : model.salt().length];
+        var formatter = formatter(mechanism);
+        try {
+            var block = formatter.hmac(decoyKey, user.getBytes(StandardCharsets.UTF_8));
+            boolean isText = model != null && isText(model.salt());
+            for (int i = 0; i < salt.length; i++) {
+                if (i % block.length == 0) {
+                    block = formatter.hmac(decoyKey, block);
+                }
+                int value = Byte.toUnsignedInt(block[i % block.length]);
+                salt[i] =
+                        (byte)
+                                (isText
+                                        ? TEXT_SALT_DIGITS.charAt(value % TEXT_SALT_DIGITS.length())
+                                        : value);
+            }
+            var key = new byte[block.length];
+            int iterations =
+                    model == null
+                            ? ScramMechanism.SCRAM_SHA_256.minIterations()
+                            : model.iterations();
+            return new ScramCredential(salt, key, key, iterations);
+        } catch (InvalidKeyException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private static boolean isText(byte[] salt) {
+        return IntStream.range(0, salt.length)
+                .allMatch(i -> TEXT_SALT_DIGITS.indexOf(salt[i]) >= 0);
+    }
+}
