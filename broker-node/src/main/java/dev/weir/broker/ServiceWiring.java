@@ -44,6 +44,7 @@ import dev.weir.broker.limits.ListenerMemoryBudgets;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.limits.OpenStreamRegistry;
+import dev.weir.broker.limits.QuotaEnforcer;
 import dev.weir.broker.limits.RequestResources;
 import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.metadata.MetadataSource;
@@ -210,13 +211,16 @@ public final class ServiceWiring implements AutoCloseable {
         nodeId = dependencies.identity().nodeId();
         access = dependencies.access();
         configs = new EffectiveConfigs(dependencies.config());
+        var quotas = new QuotaEnforcer(timers::schedule, StreamTimer::nowMs, streams, metrics);
+        subscribe(quotas);
         resources =
                 new RequestResources(
                         limits,
                         NodeChannels.MAX_MESSAGE_BYTES,
                         budgets.clients(),
                         budgets.nodes(),
-                        metrics);
+                        metrics,
+                        quotas);
         resolver =
                 new RequestPartitionResolver(
                         nodeId, dependencies.metadata()::image, dependencies.partitions(), access);
@@ -471,6 +475,7 @@ public final class ServiceWiring implements AutoCloseable {
                         state,
                         listener.authentication(),
                         budgets.of(listener.peerType()),
+                        resources.quotas(),
                         workers,
                         admin,
                         metrics,

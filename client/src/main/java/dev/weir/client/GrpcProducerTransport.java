@@ -378,6 +378,9 @@ final class GrpcProducerTransport implements SenderLoop.Transport {
             if (response.hasTopicPartitions()) {
                 listener.onPartitionCount(response.getTopicPartitions());
             }
+            if (response.getThrottleTimeMs() > 0) {
+                loop.post((core, nowNs) -> core.onThrottled(streamId, nowNs));
+            }
             creditTracker.onCreditReturned(response.getCreditBytes());
             boolean isAboutRequest = response.hasError() || response.getReceiptsCount() > 0;
             var partition = inFlight.remove(response.getRequestId());

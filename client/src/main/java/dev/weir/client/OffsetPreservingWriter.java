@@ -121,6 +121,7 @@ public final class OffsetPreservingWriter implements AutoCloseable {
         private final String node;
         private final int maxMessageBytes;
         private long creditBytes;
+        private long throttleNotices;
         private long sentCount;
         private long ackedCount;
         private @Nullable ClientException failure;
@@ -175,7 +176,7 @@ public final class OffsetPreservingWriter implements AutoCloseable {
         }
 
         private void await(java.util.function.BooleanSupplier condition) {
-            long lastAckedCount = ackedCount;
+            long lastProgress = ackedCount + throttleNotices;
             long remainingNs = timeoutNs;
             while (failure == null && !condition.getAsBoolean()) {
                 try {
@@ -184,8 +185,8 @@ public final class OffsetPreservingWriter implements AutoCloseable {
                     Thread.currentThread().interrupt();
                     throw new ClientException.Unreachable("interrupted", e);
                 }
-                if (ackedCount != lastAckedCount) {
-                    lastAckedCount = ackedCount;
+                if (ackedCount + throttleNotices != lastProgress) {
+                    lastProgress = ackedCount + throttleNotices;
                     remainingNs = timeoutNs;
                 } else if (remainingNs <= 0) {
                     throw GrpcErrorMapper.toException(
@@ -231,6 +232,8 @@ public final class OffsetPreservingWriter implements AutoCloseable {
                     fail(GrpcErrorMapper.toException(response.getError()));
                 } else if (response.getReceiptsCount() > 0) {
                     ackedCount++;
+                } else if (response.getThrottleTimeMs() > 0) {
+                    throttleNotices++;
                 }
                 changed.signalAll();
             } finally {

@@ -2,6 +2,7 @@
 package dev.weir.sim;
 
 import dev.weir.broker.limits.ApiLimits;
+import dev.weir.broker.limits.QuotaEnforcer;
 import dev.weir.broker.limits.RequestResources;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.produce.ProduceService;
@@ -80,7 +81,12 @@ final class ForwardingSimulation {
         // The service uses only the meters; the adapters enforce the limits and budgets.
         var resources =
                 new RequestResources(
-                        new ApiLimits(1, 1, 1, 1, 1, 1, 1, 1), 1, null, null, new Meters());
+                        new ApiLimits(1, 1, 1, 1, 1, 1, 1, 1),
+                        1,
+                        null,
+                        null,
+                        new Meters(),
+                        QuotaEnforcer.none());
         var router = new LeaderRouter(GATEWAY, resolver::leader, net);
         produceService = new ProduceService(resolver, router, net, resources);
         for (int i = 0; i < 3; i++) {

@@ -138,6 +138,10 @@ final class InFlightRequest implements KafkaCall {
         return sizeBytes;
     }
 
+    ConnectionThrottle throttle() {
+        return host.throttle();
+    }
+
     boolean isPipelined() {
         return registration.isPipelined();
     }
@@ -152,6 +156,7 @@ final class InFlightRequest implements KafkaCall {
     /// Parses the body and runs the handler. Event loop only.
     void start(ResponseQueue.Slot responseSlot) {
         slot = responseSlot;
+        host.throttle().onRequest(clientId());
         if (!host.context().isInternal()) {
             host.context().metrics().kafkaRequests(registration.api().name(), 1);
         }
@@ -223,6 +228,7 @@ final class InFlightRequest implements KafkaCall {
             return;
         }
         memory.releaseAll();
+        host.throttle().onResponse(response);
         if (!responseMemory.trySet(response, version())) {
             onSent.run();
             return;
@@ -343,7 +349,8 @@ final class InFlightRequest implements KafkaCall {
         }
     }
 
-    private void runGuarded(Runnable work) {
+    /// Runs a step of the handler, and closes the connection if it fails.
+    void runGuarded(Runnable work) {
         try {
             work.run();
         } catch (RuntimeException | Error e) {

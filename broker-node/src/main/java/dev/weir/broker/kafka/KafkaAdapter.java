@@ -49,6 +49,7 @@ public final class KafkaAdapter implements ProtocolDetector.AlternateProtocol {
                 KafkaApi.API_VERSIONS,
                 ApiVersionsRequestData::new,
                 new ApiVersionsHandler(this.handlers));
+        ConnectionThrottle.wrapHandlers(this.handlers);
         this.handlers.apis().forEach(api -> context.metrics().kafkaRequests(api.name(), 0));
     }
 

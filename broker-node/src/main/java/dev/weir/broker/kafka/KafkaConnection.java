@@ -34,7 +34,7 @@ import java.util.function.Supplier;
 /// Produce requests are pipelined, so that their acknowledgements can share flushes. Any other
 /// request waits until all earlier ones have completed, and blocks later ones.
 ///
-/// Reading pauses while the next request waits for memory or for an earlier response, at
+/// Reading pauses while the next request waits for memory, its quota or an earlier response, at
 /// [#MAX_IN_FLIGHT_REQUESTS] or [#MAX_IN_FLIGHT_BYTES], and while the client does not read its
 /// responses.
 ///
@@ -72,6 +72,7 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
     private @Nullable ConnectionLogin login;
 
     private final RequestFrameReader frames;
+    private final ConnectionThrottle throttle;
     private @Nullable InFlightRequest next;
     private long inFlightBytes;
     private boolean isReadPaused;
@@ -100,6 +101,7 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
                                 ? RequestContext.Source.OTHER_NODE
                                 : RequestContext.Source.CLIENT);
         this.orderedExecutor = new SerialExecutor(context.workers());
+        this.throttle = new ConnectionThrottle(this, context.quotas(), caller);
         this.frames = new RequestFrameReader(context, this, this::processInbound);
     }
 
@@ -145,6 +147,10 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
         if (!isOpen) {
             return;
         }
+        if (throttle.isReadPaused()) {
+            drainThrottledRequests();
+        }
+        throttle.close();
         isOpen = false;
         isStopping = true;
         streams.remove(this);
@@ -161,6 +167,26 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
         attributes.closeAll();
         Set.copyOf(inFlight).forEach(InFlightRequest::notifyDisconnected);
         inFlight.clear();
+    }
+
+    /// Starts the Produce requests that were received and not read because of the client's quota.
+    private void drainThrottledRequests() {
+        isProcessing = true;
+        throttle.startDraining();
+        for (var bytes : inbound) {
+            while (bytes.isReadable() && !frames.isWaiting() && !isStopping && next == null) {
+                var frame = frames.read(bytes);
+                if (frame != null) {
+                    onFrame(frame);
+                }
+                if (next != null && next.isPipelined()) {
+                    start(next);
+                } else if (next != null) {
+                    next.discard();
+                    next = null;
+                }
+            }
+        }
     }
 
     @Override
@@ -248,11 +274,15 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
         boolean canPipeline =
                 call.isPipelined() && inFlight.stream().allMatch(InFlightRequest::isPipelined);
         if (isAlone || canPipeline) {
-            next = null;
-            inFlight.add(call);
-            inFlightBytes += call.sizeBytes();
-            call.start(responses.add());
+            start(call);
         }
+    }
+
+    private void start(InFlightRequest call) {
+        next = null;
+        inFlight.add(call);
+        inFlightBytes += call.sizeBytes();
+        call.start(responses.add());
     }
 
     /// Closes the connection after its pending responses. Event loop only.
@@ -347,6 +377,9 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
         if (!isOpen) {
             return;
         }
+        if (throttle.isReadPaused()) {
+            timeouts.recordActivity(StreamTimer.nowMs());
+        }
         var partial = isReadPaused ? null : frames.partialFrame();
         if (timeouts.isExpired(ctx.channel(), partial, responses.size(), StreamTimer.nowMs())) {
             LOG.debug(
@@ -376,6 +409,10 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
     /// Makes later requests run as the client that has logged in, or that a gateway has named.
     void setCaller(RequestContext client) {
         caller = client;
+    }
+
+    ConnectionThrottle throttle() {
+        return throttle;
     }
 
     KafkaListenerContext context() {

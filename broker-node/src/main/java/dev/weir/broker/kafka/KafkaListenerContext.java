@@ -4,6 +4,7 @@ package dev.weir.broker.kafka;
 import dev.weir.broker.limits.ListenerMemoryBudgets;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.NodeReadiness;
+import dev.weir.broker.limits.QuotaEnforcer;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.security.authn.AuthenticationService;
 import dev.weir.kafka.KafkaApi;
@@ -14,6 +15,7 @@ import java.util.concurrent.Executor;
 ///
 /// @param state determines whether connections are accepted
 /// @param memory the listener's memory budgets
+/// @param quotas throttles produce and fetch requests
 /// @param workers a bounded pool for CPU-intensive work
 /// @param admin a bounded pool for work that may block
 /// @param maxConnections the connection limit, shared with the listener's other protocols
@@ -23,6 +25,7 @@ public record KafkaListenerContext(
         NodeReadiness state,
         AuthenticationService authentication,
         ListenerMemoryBudgets memory,
+        QuotaEnforcer quotas,
         Executor workers,
         Executor admin,
         NodeMetrics metrics,

@@ -45,7 +45,7 @@ final class RequestFrameReader {
         this.onAdmitted = onAdmitted;
     }
 
-    /// Returns whether the next request is waiting for memory.
+    /// Returns whether the next request is waiting for memory or for the client's quota.
     boolean isWaiting() {
         return isWaiting;
     }
@@ -109,6 +109,12 @@ final class RequestFrameReader {
         if (apiKey != KafkaApi.PRODUCE.key() && !checkLength(sizeBytes, MAX_NON_PRODUCE_BYTES)) {
             return;
         }
+        if (apiKey == KafkaApi.PRODUCE.key()
+                && context.quotas().isActive()
+                && !host.throttle().tryReadProduce(() -> onQuotaAvailable(apiKey, sizeBytes))) {
+            isWaiting = true;
+            return;
+        }
         var budget = context.budget(apiKey);
         var login = host.login();
         if (login != null && login.isRestricted()) {
@@ -129,6 +135,12 @@ final class RequestFrameReader {
         context.metrics().budgetWait();
         Runnable admitted = () -> onMemoryGranted(apiKey, sizeBytes, capacityBytes, memory);
         waiter = budget.await(capacityBytes, () -> host.execute(admitted));
+    }
+
+    private void onQuotaAvailable(short apiKey, int sizeBytes) {
+        isWaiting = false;
+        startFrame(apiKey, sizeBytes);
+        onAdmitted.run();
     }
 
     private void onMemoryGranted(

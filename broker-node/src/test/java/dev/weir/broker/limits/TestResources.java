@@ -21,7 +21,8 @@ public final class TestResources {
     }
 
     public static RequestResources create(ApiLimits limits, RequestMeters meters) {
-        return new RequestResources(limits, BYTES, budgets(), budgets(), meters);
+        return new RequestResources(
+                limits, BYTES, budgets(), budgets(), meters, QuotaEnforcer.none());
     }
 
     private static ListenerMemoryBudgets budgets() {

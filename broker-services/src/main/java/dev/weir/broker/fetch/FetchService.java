@@ -10,6 +10,7 @@ import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.limits.RequestResources;
+import dev.weir.broker.limits.Throttle;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.routing.LeaderRequest;
 import dev.weir.broker.routing.LeaderRequest.Retry;
@@ -27,6 +28,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.record.BrokerRegistration;
+import dev.weir.metadata.security.QuotaKey;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.Partition;
 import dev.weir.replica.core.OffsetQuery;
@@ -35,14 +37,17 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 
 /// Serves records and offsets to consumers of any protocol, and authorizes their requests.
 ///
 /// Streams, reads, searches and offset lookups are routed to the partition's leader. Kafka's
 /// clients find the leader themselves, so their adapter asks for this node's replica instead.
 ///
-/// Thread-safe; never blocks. Methods throw an [ApiException] for a request that is invalid or not
-/// authorized. Their futures fail, and can be cancelled, as described for [LeaderRouter#call].
+/// Thread-safe; never blocks. Methods throw an [ApiException] for a request that is invalid, not
+/// authorized, or cannot wait for the caller's quota. Their futures fail, and can be cancelled, as
+/// described for [LeaderRouter#call].
 public final class FetchService {
 
     /// This node's replica of a partition on which the caller is authorized. It may be a follower.
@@ -104,6 +109,30 @@ public final class FetchService {
             ReadQuery query,
             FetchMemoryLimiter.Lease memory) {
         var target = target(caller, partition, Operation.READ);
+        if (!resources.quotas().isActive()) {
+            return read(caller, target, query, memory);
+        }
+        var throttle = resources.quotas().throttle(QuotaKey.CONSUMER_BYTE_RATE, caller, "");
+        int maxBytes =
+                query.maxBytes() == 0 ? resources.limits(caller).maxReadBytes() : query.maxBytes();
+        var limited =
+                new ReadQuery(
+                        query.start(),
+                        query.maxRecords(),
+                        throttle.limitResponseBytes(maxBytes),
+                        query.maxWaitMs());
+        return throttled(
+                throttle,
+                caller,
+                () -> read(caller, target, limited, memory),
+                FetchService::sizeBytes);
+    }
+
+    private CompletableFuture<ReadQuery.Result> read(
+            RequestContext caller,
+            RouteTarget target,
+            ReadQuery query,
+            FetchMemoryLimiter.Lease memory) {
         return router.call(
                 withTimeout(caller, query.maxWaitMs()),
                 target,
@@ -123,6 +152,18 @@ public final class FetchService {
             SearchQuery query,
             FetchMemoryLimiter.Lease memory) {
         var target = target(caller, partition, Operation.READ);
+        return throttled(
+                resources.quotas().throttle(QuotaKey.CONSUMER_BYTE_RATE, caller, ""),
+                caller,
+                () -> search(caller, target, query, memory),
+                SearchQuery.Result::searchedBytes);
+    }
+
+    private CompletableFuture<SearchQuery.Result> search(
+            RequestContext caller,
+            RouteTarget target,
+            SearchQuery query,
+            FetchMemoryLimiter.Lease memory) {
         return router.call(
                 withTimeout(caller, 0),
                 target,
@@ -131,6 +172,38 @@ public final class FetchService {
                         () -> new RecordSearchCall(this, target, query, memory).start(),
                         (nodeId, context) ->
                                 SearchCodec.call(peers, nodeId, context, target, query)));
+    }
+
+    /// Starts a call when the caller's quota allows it, and charges the size of its result.
+    private <R> CompletableFuture<R> throttled(
+            Throttle throttle,
+            RequestContext caller,
+            Supplier<CompletableFuture<R>> call,
+            ToLongFunction<R> sizeBytes) {
+        var result = new CompletableFuture<R>();
+        var delay = resources.quotas().delay(throttle, caller);
+        var _ = result.whenComplete((_, _) -> delay.cancel(false));
+        var _ =
+                delay.thenCompose(
+                                _ -> {
+                                    var started = call.get();
+                                    var _ = result.whenComplete((_, _) -> started.cancel(false));
+                                    return started;
+                                })
+                        .whenComplete(
+                                (value, failure) -> {
+                                    if (failure == null) {
+                                        throttle.charge(sizeBytes.applyAsLong(value));
+                                        result.complete(value);
+                                    } else {
+                                        result.completeExceptionally(failure);
+                                    }
+                                });
+        return result;
+    }
+
+    private static long sizeBytes(ReadQuery.Result result) {
+        return result.records().stream().mapToLong(RecordSearchFilter::sizeBytes).sum();
     }
 
     /// Looks up an offset. Requires `DESCRIBE` on the topic.

@@ -9,6 +9,7 @@ import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.limits.StreamIdleTimeout;
+import dev.weir.broker.limits.Throttle;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.routing.PartitionCountNotifier;
 import dev.weir.broker.routing.PartitionCountNotifier.PartitionCount;
@@ -18,6 +19,7 @@ import dev.weir.broker.security.RequestContext;
 import dev.weir.log.LogSlice;
 import dev.weir.mailbox.SerialExecutor;
 import dev.weir.metadata.record.BrokerRegistration;
+import dev.weir.metadata.security.QuotaKey;
 import dev.weir.replica.FetchOutcome;
 
 import org.jspecify.annotations.Nullable;
@@ -39,9 +41,10 @@ import java.util.Map;
 ///     └──────────── pushed ◀─────────────┴────────────────────────┘  data committed
 /// ```
 ///
-/// A push requires credit and a ready transport. If data arrives for a parked subscription when it
-/// cannot be pushed, the data is released and read again later. A client that stops reading
-/// therefore holds no batches in memory, and a busy partition does not starve the others.
+/// A push requires credit, a ready transport, and a client that is within its quota. If data
+/// arrives for a parked subscription when it cannot be pushed, the data is released and read again
+/// later. A client that stops reading therefore holds no batches in memory, and a busy partition
+/// does not starve the others.
 ///
 /// Subscriptions that other nodes serve share one [UpstreamFetchStream] per node.
 ///
@@ -94,6 +97,8 @@ public final class FetchStream implements OpenStreamRegistry.Stream {
     private final RequestMeters meters;
     private final SerialExecutor serialExecutor = new SerialExecutor(Runnable::run);
     private final StreamIdleTimeout idleTimeout;
+    private final Throttle throttle;
+    private final Runnable resume = this::resume;
     private final PartitionCountNotifier.Subscriber partitionCounts;
 
     /// The batches that the transport has not sent yet.
@@ -116,6 +121,7 @@ public final class FetchStream implements OpenStreamRegistry.Stream {
         meters = service.resources.meters(caller);
         subscriptions =
                 new StreamSubscriptions(service.subscriptionMemory, limits.maxSubscriptions());
+        throttle = service.resources.quotas().throttle(QuotaKey.CONSUMER_BYTE_RATE, caller, "");
         unsent = memory().lease(() -> submitIfOpen(this::resetSlowConsumer));
         partitionCounts = service.partitionCounts.new Subscriber(this::onPartitionCount);
         idleTimeout =
@@ -198,6 +204,10 @@ public final class FetchStream implements OpenStreamRegistry.Stream {
                 });
     }
 
+    private void resume() {
+        submit(() -> {});
+    }
+
     private void submitIfOpen(Runnable event) {
         submit(
                 () -> {
@@ -244,7 +254,7 @@ public final class FetchStream implements OpenStreamRegistry.Stream {
 
         if (active == null && !ready.isEmpty() && pushableBytes() > 0) {
             active = ready.remove();
-            active.fetch(creditBytes, false);
+            active.fetch(fetchBytes(), false);
         }
         if (!upstreams.isEmpty()) {
             upstreams.values().forEach(upstream -> upstream.pump(this::pushableBytes));
@@ -258,7 +268,17 @@ public final class FetchStream implements OpenStreamRegistry.Stream {
 
     /// Returns the number of bytes that may be pushed to the consumer now, or 0 if none.
     private long pushableBytes() {
-        return creditBytes > 0 && responder.isReady() && !unsent.isWaiting() ? creditBytes : 0;
+        boolean canPush =
+                creditBytes > 0
+                        && responder.isReady()
+                        && !unsent.isWaiting()
+                        && throttle.tryAdmit(resume);
+        return canPush ? fetchBytes() : 0;
+    }
+
+    /// Returns the size limit of the next fetch, which is negative if the credit is overdrawn.
+    private int fetchBytes() {
+        return throttle.limitResponseBytes((int) Math.min(creditBytes, Integer.MAX_VALUE));
     }
 
     /// Queues a subscription that a local replica serves for its next fetch.
@@ -296,7 +316,7 @@ public final class FetchStream implements OpenStreamRegistry.Stream {
             active = null;
         }
         if (data.slice().sizeBytes() == 0) {
-            subscription.fetch(creditBytes, true);
+            subscription.fetch(fetchBytes(), true);
         } else if (active != null || pushableBytes() == 0) {
             ready.add(subscription);
         } else if (tryAuthorize(subscription) && !tryRedirect(subscription)) {
@@ -331,10 +351,11 @@ public final class FetchStream implements OpenStreamRegistry.Stream {
         var slice = data.slice();
         if (!unsent.tryAdd(slice.memoryBytes())) {
             ready.addFirst(subscription);
-            unsent.await(slice.memoryBytes(), () -> submit(() -> {}));
+            unsent.await(slice.memoryBytes(), resume);
             return;
         }
         creditBytes -= slice.sizeBytes();
+        throttle.charge(slice.sizeBytes());
         subscription.seek(slice.nextOffset());
         responder.sendBatches(subscription.id(), slice, ReadBounds.of(data));
         idleTimeout.touch();
@@ -342,7 +363,7 @@ public final class FetchStream implements OpenStreamRegistry.Stream {
         if (slice.nextOffset() < data.highWatermark()) {
             ready.add(subscription);
         } else {
-            subscription.fetch(creditBytes, true);
+            subscription.fetch(fetchBytes(), true);
         }
     }
 
@@ -350,6 +371,7 @@ public final class FetchStream implements OpenStreamRegistry.Stream {
     void relay(FetchSubscription subscription, ByteBuffer batches, ReadBounds bounds) {
         int sizeBytes = batches.remaining();
         creditBytes -= sizeBytes;
+        throttle.charge(sizeBytes);
         unsent.add(sizeBytes);
         responder.sendBatches(subscription.id(), batches, bounds);
         idleTimeout.touch();
@@ -402,6 +424,7 @@ public final class FetchStream implements OpenStreamRegistry.Stream {
     private void close() {
         isEnded = true;
         idleTimeout.close();
+        throttle.close();
         partitionCounts.close();
         service.streams.remove(this);
         meters.streams("fetch", -1);

@@ -20,6 +20,7 @@ public final class RequestResources {
     private final ListenerMemoryBudgets nodeMemory;
     private final RequestMeters clientMeters;
     private final RequestMeters forwardedMeters;
+    private final QuotaEnforcer quotas;
 
     /// @param limits the limits for clients
     /// @param nodeCreditBytes the credit of a produce stream from another node
@@ -28,13 +29,19 @@ public final class RequestResources {
             long nodeCreditBytes,
             ListenerMemoryBudgets clientMemory,
             ListenerMemoryBudgets nodeMemory,
-            RequestMeters meters) {
+            RequestMeters meters,
+            QuotaEnforcer quotas) {
+        this.quotas = quotas;
         this.clientLimits = limits;
         this.nodeLimits = limits.forForwarding(nodeCreditBytes);
         this.clientMemory = clientMemory;
         this.nodeMemory = nodeMemory;
         this.clientMeters = meters;
         this.forwardedMeters = new ForwardedRequestMeters(meters);
+    }
+
+    public QuotaEnforcer quotas() {
+        return quotas;
     }
 
     public ApiLimits limits(RequestContext caller) {

@@ -87,6 +87,16 @@ public enum NodeMetric {
             "counter",
             "Total size of the record batches that this node read from its own replicas and sent in"
                     + " fetch responses."),
+    QUOTA_THROTTLED_REQUESTS(
+            "weir_quota_throttled_requests_total",
+            "counter",
+            "Produce requests and fetch responses that exceeded a client quota. Label `quota`:"
+                    + " `producer_byte_rate` or `consumer_byte_rate`."),
+    QUOTA_THROTTLE_TIME(
+            "weir_quota_throttle_time_seconds_total",
+            "counter",
+            "Time for which clients were throttled by a quota. Clients that share a quota count"
+                    + " once. Label `quota`: `producer_byte_rate` or `consumer_byte_rate`."),
     CONSUME_SKIPPED(
             "weir_consume_skipped_batches_total",
             "counter",

@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -50,6 +51,7 @@ public final class NodeMetrics implements RequestMeters, ReplicationLinkMeters, 
 
     private static final List<String> KAFKA_CAUSES =
             List.of("request", "idle", "authentication", "credentials_expired", "internal_error");
+    private static final List<String> QUOTAS = List.of("producer_byte_rate", "consumer_byte_rate");
     private static final List<String> STREAM_APIS = List.of("produce", "fetch", "group", "watch");
 
     private final PrometheusMeterRegistry registry =
@@ -82,6 +84,8 @@ public final class NodeMetrics implements RequestMeters, ReplicationLinkMeters, 
     private final Map<String, Counter> kafkaRequests = new ConcurrentHashMap<>();
     private final Map<String, Counter> kafkaClosed = new ConcurrentHashMap<>();
 
+    private final Map<String, Counter> throttledRequests = new HashMap<>();
+    private final Map<String, Counter> throttleTime = new HashMap<>();
     private final List<Runnable> scrapeTasks = new CopyOnWriteArrayList<>();
 
     /// Creates the registry with the node's own metrics and those of the JVM.
@@ -94,6 +98,11 @@ public final class NodeMetrics implements RequestMeters, ReplicationLinkMeters, 
         loginFailures("none", "no_credentials");
         for (var cause : KAFKA_CAUSES) {
             kafkaClosed.put(cause, counter(NodeMetric.KAFKA_CLOSED, "cause", cause));
+        }
+        for (var quota : QUOTAS) {
+            throttledRequests.put(
+                    quota, counter(NodeMetric.QUOTA_THROTTLED_REQUESTS, "quota", quota));
+            throttleTime.put(quota, counter(NodeMetric.QUOTA_THROTTLE_TIME, "quota", quota));
         }
         for (var api : STREAM_APIS) {
             var open = new AtomicInteger();
@@ -203,6 +212,12 @@ public final class NodeMetrics implements RequestMeters, ReplicationLinkMeters, 
     @Override
     public void budgetWait() {
         budgetWaits.increment();
+    }
+
+    @Override
+    public void throttled(String quota, long delayMs) {
+        Objects.requireNonNull(throttledRequests.get(quota)).increment();
+        Objects.requireNonNull(throttleTime.get(quota)).increment((double) delayMs / 1_000);
     }
 
     @Override

@@ -41,6 +41,12 @@ public interface RequestMeters {
     /// @param reason the name of the error reason
     default void rejected(String api, String reason) {}
 
+    /// Counts a request or response that exceeded a client quota.
+    ///
+    /// @param quota `producer_byte_rate` or `consumer_byte_rate`
+    /// @param delayMs the time by which it extends the throttling of its client
+    default void throttled(String quota, long delayMs) {}
+
     /// Adjusts the number of open streams.
     ///
     /// @param api `produce`, `fetch`, `group` or `watch`

@@ -52,6 +52,12 @@ public final class RecordResender implements AutoCloseable {
     /// The timeout for reading the first record of a step, and for each acknowledgement.
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
+    /// A step waits for its acknowledgements after this many bytes, and after each doubling.
+    private static final long FIRST_CHECKPOINT_BYTES = 16 << 10;
+
+    /// A step ends at a checkpoint after this time, so that a quota does not make its sends expire.
+    private static final long SLOW_STEP_MS = 3_000;
+
     private static final Duration POLL = Duration.ofMillis(100);
 
     private final WeirClient client;
@@ -136,6 +142,8 @@ public final class RecordResender implements AutoCloseable {
         private int skipped;
         private long sentBytes;
         private long filterSteps;
+        private long checkpointBytes = FIRST_CHECKPOINT_BYTES;
+        private boolean isSlow;
         private boolean hasRejectedRecord;
         private @Nullable String failure;
 
@@ -177,6 +185,7 @@ public final class RecordResender implements AutoCloseable {
         private boolean canContinue() {
             return nextOffset < request.endOffset
                     && !hasRejectedRecord
+                    && !isSlow
                     && sends.size() < MAX_STEP_RECORDS
                     && sentBytes < MAX_STEP_BYTES
                     && filterSteps < MAX_STEP_FILTER_STEPS;
@@ -243,7 +252,13 @@ public final class RecordResender implements AutoCloseable {
                             null);
             sentBytes += RecordSearchFilter.sizeBytes(record);
             try {
-                sends.put(record.offset(), producer().send(copy));
+                var sent = producer().send(copy);
+                sends.put(record.offset(), sent);
+                if (sentBytes >= checkpointBytes) {
+                    checkpointBytes = 2 * sentBytes;
+                    var _ = sent.handle((_, _) -> true).join();
+                    isSlow = StreamTimer.nowMs() - startMs >= SLOW_STEP_MS;
+                }
             } catch (ClientException e) {
                 reject(record, e);
             }

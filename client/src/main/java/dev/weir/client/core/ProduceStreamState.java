@@ -35,6 +35,8 @@ final class ProduceStreamState<C> {
     private boolean isBackingOff;
     private boolean wasProbed;
     private long probedAtNs;
+    private boolean wasThrottled;
+    private long throttledAtNs;
 
     ProduceStreamState(String node, RetryBackoff backoff) {
         this.node = node;
@@ -100,6 +102,15 @@ final class ProduceStreamState<C> {
         return maxBytes <= windowBytes;
     }
 
+    void onThrottled(long nowNs) {
+        wasThrottled = true;
+        throttledAtNs = nowNs;
+    }
+
+    private boolean isThrottled(long nowNs, long withinNs) {
+        return wasThrottled && nowNs - throttledAtNs <= withinNs;
+    }
+
     void returnCredit(long bytes) {
         creditBytes += bytes;
     }
@@ -146,13 +157,15 @@ final class ProduceStreamState<C> {
     }
 
     /// Returns whether opening the stream, or its oldest request, has taken longer than
-    /// `timeoutNs`.
+    /// `timeoutNs`. A request does not time out while the node reports that it throttles the
+    /// stream.
     boolean isTimedOut(long nowNs, long timeoutNs) {
         return switch (state) {
             case CLOSED -> false;
             case OPENING -> nowNs - openingSinceNs > timeoutNs;
             case OPEN ->
                     !inFlight.isEmpty()
+                            && !isThrottled(nowNs, timeoutNs)
                             && nowNs - inFlight.values().iterator().next().sentAtNs() > timeoutNs;
         };
     }

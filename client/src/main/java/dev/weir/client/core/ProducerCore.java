@@ -231,6 +231,16 @@ public final class ProducerCore<C> {
         return drainEffects();
     }
 
+    /// Handles a node's notice that it delays a stream because of a quota, by restarting the
+    /// stream's request timeout.
+    public List<ProducerEffect<C>> onThrottled(long streamId, long nowNs) {
+        var stream = streams.find(streamId);
+        if (stream != null) {
+            stream.onThrottled(nowNs);
+        }
+        return drainEffects();
+    }
+
     /// Handles a newly assigned producer ID or epoch.
     public List<ProducerEffect<C>> onIdentity(ProducerIdAndEpoch newIdentity, long nowNs) {
         identity.onSuccess(newIdentity);

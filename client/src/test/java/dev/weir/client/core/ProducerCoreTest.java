@@ -379,6 +379,21 @@ class ProducerCoreTest {
     }
 
     @Test
+    void throttleNoticeRestartsRequestTimeout() {
+        open();
+        submit(batch(1));
+        long streamId = sends().getFirst().streamId();
+        advanceSeconds(9);
+
+        collect(core.onThrottled(streamId, nowNs));
+        advanceSeconds(9);
+        assertThat(ended()).isEmpty();
+        advanceSeconds(2);
+
+        assertThat(ended()).hasSize(1);
+    }
+
+    @Test
     void switchesToNewLeaderAfterNotLeaderError() {
         open();
         submit(batch(1));

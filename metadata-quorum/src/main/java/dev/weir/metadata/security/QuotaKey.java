@@ -12,9 +12,9 @@ public enum QuotaKey {
     PRODUCER_BYTE_RATE,
     /// Fetched bytes per second.
     CONSUMER_BYTE_RATE,
-    /// The time spent on requests, as a percentage of one thread (KIP-124).
+    /// The time spent on requests, as a percentage of one thread (KIP-124). Not supported yet.
     REQUEST_PERCENTAGE,
-    /// Created or deleted partitions per second (KIP-599).
+    /// Created or deleted partitions per second (KIP-599). Not supported yet.
     CONTROLLER_MUTATION_RATE;
 
     /// Returns the key with the given [#configName].

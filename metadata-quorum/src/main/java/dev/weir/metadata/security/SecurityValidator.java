@@ -175,6 +175,12 @@ public final class SecurityValidator {
     }
 
     private static Optional<String> quotaValue(QuotaKey key, double value) {
+        if (key != QuotaKey.PRODUCER_BYTE_RATE && key != QuotaKey.CONSUMER_BYTE_RATE) {
+            return Optional.of(
+                    "Weir does not enforce "
+                            + key.configName()
+                            + "; use producer_byte_rate or consumer_byte_rate");
+        }
         if (!Double.isFinite(value) || value <= 0) {
             return Optional.of(
                     key.configName()
@@ -182,8 +188,7 @@ public final class SecurityValidator {
                             + value
                             + "; delete the quota to remove the limit");
         }
-        boolean isBytes = key == QuotaKey.PRODUCER_BYTE_RATE || key == QuotaKey.CONSUMER_BYTE_RATE;
-        return isBytes && (value != Math.rint(value) || value > (double) Long.MAX_VALUE)
+        return value != Math.rint(value) || value > (double) Long.MAX_VALUE
                 ? Optional.of(
                         key.configName()
                                 + " must be a whole number of bytes below 2^63, but is "

@@ -8,6 +8,7 @@ import dev.weir.broker.error.InternalErrors;
 import dev.weir.broker.error.StreamErrors;
 import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.OpenStreamRegistry;
+import dev.weir.broker.limits.Throttle;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.client.ClientException;
@@ -16,6 +17,7 @@ import dev.weir.client.ConsumerRebalanceListener;
 import dev.weir.client.FetchedBatch;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
+import dev.weir.metadata.security.QuotaKey;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -82,6 +84,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
     /// reads ahead.
     private final FetchMemoryLimiter.Lease memory;
 
+    private final Throttle throttle;
     private final ConsumeBatchBuffer buffered;
     private final ArrayDeque<Delivery> unprocessed = new ArrayDeque<>();
     private final Map<TopicPartition, Long> uncommitted = new HashMap<>();
@@ -102,6 +105,10 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
         this.call = call;
         this.options = options;
         this.memory = streams.largeBatches().lease(this::revokeMemory);
+        this.throttle =
+                streams.resources()
+                        .quotas()
+                        .throttle(QuotaKey.CONSUMER_BYTE_RATE, caller, options.config().clientId());
         this.buffered = new ConsumeBatchBuffer(options.config().reader().skipCorrupt());
     }
 
@@ -160,7 +167,8 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
             var member = client.consumer(options.config(), new RebalanceHandler());
             consumer = member;
             try (buffered;
-                    memory) {
+                    memory;
+                    throttle) {
                 reason = serve(member);
             } catch (ClientException.CorruptBatch corruption) {
                 // Commit the records delivered before the corrupt batch, so that they are not
@@ -208,8 +216,8 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
                 member.resume(member.assignment());
                 pollBatches(member);
             } else if (memory.isWaiting() || !awaitSignal()) {
-                // The client is slow or memory is short. Keep polling while paused, because
-                // rebalances are handled in polls.
+                // The client is slow or throttled, or memory is short. Keep polling while paused,
+                // because rebalances are handled in polls.
                 isPaused = true;
                 member.pause(member.assignment());
                 member.pollBatch(POLL_TIMEOUT).ifPresent(buffered::add);
@@ -219,7 +227,9 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
     }
 
     private boolean canDeliver() {
-        return unprocessed.size() < options.maxDeliveries() && call.isReady();
+        return unprocessed.size() < options.maxDeliveries()
+                && call.isReady()
+                && throttle.tryAdmit(this::wake);
     }
 
     /// Waits for a batch, then adds those that are already available, so that small batches share a
@@ -272,13 +282,15 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
             return;
         }
         unprocessed.add(new Delivery(++lastDeliveryId, partition, next.nextOffset()));
-        call.onNext(
+        var delivery =
                 ConsumeResponse.newBuilder()
                         .setDeliveryId(lastDeliveryId)
                         .setTopic(partition.topic())
                         .setPartition(partition.partition())
                         .addAllRecords(next.records())
-                        .build());
+                        .build();
+        throttle.charge(delivery.getSerializedSize());
+        call.onNext(delivery);
     }
 
     private void countSkips(Consumer member) {

@@ -11,6 +11,7 @@ import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.Receipt;
 import dev.weir.api.v1.RecordPosition;
 import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.Failures;
 import dev.weir.broker.grpc.CallerInterceptor;
 import dev.weir.broker.limits.ApiLimits;
@@ -19,16 +20,20 @@ import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.produce.ProducerIdService;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.mailbox.StreamTimer;
+import dev.weir.metadata.security.QuotaKey;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 
 /// Implements the `weir.v1.ProduceService` gRPC API: produce streams, unary appends and producer id
 /// allocation. Never blocks; encoding and decompression run on worker threads.
 public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceImplBase {
+
+    private static final CompletableFuture<?> NO_DELAY = CompletableFuture.completedFuture(null);
 
     private final GrpcProduceDependencies context;
 
@@ -57,8 +62,15 @@ public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceI
         var caller = CallerInterceptor.caller();
         context.meters(caller).produceReceived(request.getSerializedSize());
         var produce = toProduceRequest(request);
+        CompletableFuture<?> delay;
+        try {
+            delay = chargeQuota(caller, request.getSerializedSize());
+        } catch (ApiException e) {
+            reject(responseObserver, caller, e.error());
+            return;
+        }
         long memoryBytes = ProduceRequestDispatcher.memoryBytes(produce);
-        Runnable admitted = () -> append(produce, caller, responseObserver, memoryBytes);
+        Runnable admitted = () -> append(produce, caller, responseObserver, memoryBytes, delay);
         switch (context.budget(caller).acquire(memoryBytes, admitted)) {
             case ADMITTED -> admitted.run();
             case QUEUED -> context.meters(caller).budgetWait();
@@ -70,18 +82,39 @@ public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceI
         }
     }
 
+    /// Charges an append to the caller's quota. The response is delayed instead of the request,
+    /// which would hold its memory meanwhile.
+    ///
+    /// @return completes when the response may be sent
+    /// @throws ApiException `QUOTA_EXCEEDED`
+    private CompletableFuture<?> chargeQuota(RequestContext caller, int sizeBytes) {
+        var quotas = context.resources().quotas();
+        if (!quotas.isActive()) {
+            return NO_DELAY;
+        }
+        var throttle = quotas.throttle(QuotaKey.PRODUCER_BYTE_RATE, caller, "");
+        var delay = quotas.delay(throttle, caller);
+        throttle.charge(sizeBytes);
+        return delay;
+    }
+
     private void append(
             ProduceRequest produce,
             RequestContext caller,
             StreamObserver<AppendResponse> responseObserver,
-            long memoryBytes) {
+            long memoryBytes,
+            CompletableFuture<?> delay) {
         var session = context.newSession(caller);
         var call =
                 new ProduceCall(context.budget(caller), memoryBytes, context.meters(caller)) {
                     @Override
                     protected void respond(List<Receipt> receipts, List<RecordPosition> positions) {
-                        var response = AppendResponse.newBuilder().addAllReceipts(receipts);
-                        complete(responseObserver, response.addAllPositions(positions).build());
+                        var response =
+                                AppendResponse.newBuilder()
+                                        .addAllReceipts(receipts)
+                                        .addAllPositions(positions)
+                                        .build();
+                        completeAfter(delay, responseObserver, response);
                         session.close();
                     }
 
@@ -166,6 +199,16 @@ public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceI
             case PAYLOAD_NOT_SET -> {}
         }
         return produce.build();
+    }
+
+    /// Responds when `delay` has ended. Static, so that the request can be collected meanwhile.
+    private static <T> void completeAfter(
+            CompletableFuture<?> delay, StreamObserver<T> responseObserver, T response) {
+        if (delay.isDone()) {
+            complete(responseObserver, response);
+        } else {
+            var _ = delay.whenComplete((_, _) -> complete(responseObserver, response));
+        }
     }
 
     private static <T> void complete(StreamObserver<T> responseObserver, T response) {

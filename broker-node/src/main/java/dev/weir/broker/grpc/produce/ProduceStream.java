@@ -26,6 +26,7 @@ import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.mailbox.SerialExecutor;
 import dev.weir.mailbox.StreamTimer;
+import dev.weir.metadata.security.QuotaKey;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -41,7 +42,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// not been sent ([ApiLimits#MAX_PENDING_REQUESTS]), and the node's
 /// [MemoryBudget][dev.weir.broker.limits.MemoryBudget]. At either of the last two, the stream stops
 /// reading and HTTP/2 flow control applies backpressure. A request that exceeds the credit is
-/// rejected.
+/// rejected. The stream also stops reading while the client exceeds its quota.
 ///
 /// Inbound events arrive one at a time, and responses complete on any thread. The counters are
 /// guarded by `this`, and no callback runs while the lock is held.
@@ -59,6 +60,7 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
     private final long ackTimeoutMs;
     private final StreamIdleTimeout idleTimeout;
 
+    private final ProduceStreamThrottle throttle;
     private final AtomicBoolean closed = new AtomicBoolean();
     private long creditBytes;
     private long pendingCreditBytes;
@@ -80,11 +82,19 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
         this.outbox = new StreamOutbox<>(call, this::onResponseSent);
         this.encoding = new SerialExecutor(context.workers());
         this.creditBytes = context.limits(caller).produceCreditBytes();
+        this.throttle =
+                new ProduceStreamThrottle(
+                        context.resources()
+                                .quotas()
+                                .throttle(QuotaKey.PRODUCER_BYTE_RATE, caller, ""),
+                        context.timers(),
+                        () -> call.request(1),
+                        this::sendThrottleTime);
         this.idleTimeout =
                 new StreamIdleTimeout(
                         context.timers(),
                         context.limits(caller).streamIdleMs(),
-                        this::hasNoPendingResponses,
+                        () -> hasNoPendingResponses() && !throttle.isWaiting(),
                         this::onIdleTimeout);
     }
 
@@ -96,7 +106,7 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
         ExpiringStream.register(this);
         context.meters(caller).streams("produce", 1);
         idleTimeout.start();
-        call.request(1);
+        throttle.requestNext();
     }
 
     @Override
@@ -115,6 +125,12 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
         }
         if (overrun) {
             reject(request, 0, overrun(size, availableCredit));
+            requestNext();
+            return;
+        }
+        var exceeded = throttle.tryCharge(size);
+        if (exceeded != null) {
+            reject(request, size, exceeded);
             requestNext();
             return;
         }
@@ -192,6 +208,16 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
                 ProduceResponse.newBuilder()
                         .setTopicPartitions(PartitionCountProtos.encode(topic))
                         .build());
+    }
+
+    private void sendThrottleTime(int throttleTimeMs) {
+        if (closed.get() || !call.isReady()) {
+            return;
+        }
+        synchronized (this) {
+            pendingResponses++;
+        }
+        outbox.offer(ProduceResponse.newBuilder().setThrottleTimeMs(throttleTimeMs).build());
     }
 
     /// Receives the outcome of one request. Keeps only the fields that the response needs, because
@@ -289,7 +315,7 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
             inboundPaused &= !resumes;
         }
         if (resumes) {
-            call.request(1);
+            throttle.requestNext();
         }
         completeIfDrained();
     }
@@ -301,7 +327,7 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
             inboundPaused = !requests;
         }
         if (requests) {
-            call.request(1);
+            throttle.requestNext();
         }
     }
 
@@ -346,6 +372,7 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
     private void close() {
         if (closed.compareAndSet(false, true)) {
             idleTimeout.close();
+            throttle.close();
             session.close();
             partitionCounts.close();
             context.streams().remove(this);

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc.produce;
+
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.limits.Throttle;
+import dev.weir.mailbox.StreamTimer;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.function.IntConsumer;
+
+/// Applies `producer_byte_rate` to a [ProduceStream]. While the client exceeds its quota, the
+/// stream is not read, so its requests take no memory from the node's budget and their credit is
+/// returned later. The client is notified, so that it does not take the delay for a failure.
+///
+/// Thread-safe.
+final class ProduceStreamThrottle {
+
+    private static final long NOTICE_INTERVAL_MS = 1_000;
+
+    private final Throttle throttle;
+    private final StreamTimer timers;
+    private final Runnable read;
+    private final IntConsumer notify;
+    private final Runnable onResume = this::requestNext;
+
+    // Guarded by `this`.
+    private boolean isNoticeScheduled;
+    private boolean wasThrottled;
+
+    /// @param read requests one message from the client
+    /// @param notify sends `throttle_time_ms` to the client
+    ProduceStreamThrottle(
+            Throttle throttle, StreamTimer timers, Runnable read, IntConsumer notify) {
+        this.throttle = throttle;
+        this.timers = timers;
+        this.read = read;
+        this.notify = notify;
+    }
+
+    /// Requests the next message as soon as the quota allows it.
+    void requestNext() {
+        if (throttle.tryAdmit(onResume)) {
+            read.run();
+            return;
+        }
+        boolean isFirst;
+        synchronized (this) {
+            isFirst = !isNoticeScheduled;
+            isNoticeScheduled = true;
+            wasThrottled = true;
+        }
+        if (isFirst) {
+            sendNotice();
+        }
+    }
+
+    /// Charges a request, or returns the error with which it must be rejected.
+    @Nullable ApiError tryCharge(int sizeBytes) {
+        if (throttle.isAtDebtLimit()) {
+            return throttle.exceededError();
+        }
+        throttle.charge(sizeBytes);
+        return null;
+    }
+
+    boolean isWaiting() {
+        return throttle.remainingWaitMs() > 0;
+    }
+
+    void close() {
+        throttle.close();
+    }
+
+    /// Sends a notice if the stream has waited since the previous one.
+    private void sendNotice() {
+        long remainingMs;
+        synchronized (this) {
+            remainingMs = Math.max(throttle.remainingWaitMs(), wasThrottled ? 1 : 0);
+            wasThrottled = false;
+            isNoticeScheduled = remainingMs > 0;
+        }
+        if (remainingMs > 0) {
+            notify.accept((int) remainingMs);
+            var _ = timers.schedule(NOTICE_INTERVAL_MS, this::sendNotice);
+        }
+    }
+}

@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka;
+
+import dev.weir.broker.limits.QuotaEnforcer;
+import dev.weir.broker.limits.Throttle;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.kafka.KafkaApi;
+import dev.weir.metadata.security.QuotaKey;
+
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.jspecify.annotations.Nullable;
+
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/// Applies client quotas to one Kafka connection (KIP-219). A response is sent at once with
+/// `throttle_time_ms`, and the next request of the same API waits only for as long as the client
+/// has not. All request versions are treated alike, as in Kafka.
+///
+/// A Produce request waits before it is read, so it holds no memory. A Fetch request waits for at
+/// most [#MAX_FETCH_DELAY_MS] and then gets an empty response, so it cannot time out or hold up the
+/// heartbeats behind it.
+///
+/// Event loop only, except for [#onResponse].
+final class ConnectionThrottle {
+
+    /// Limits `throttle_time_ms`, because a client's own pause does not end when its quota is
+    /// raised. The node enforces the rest of the delay.
+    private static final long MAX_PRODUCE_THROTTLE_TIME_MS = 10_000;
+
+    private static final long MAX_FETCH_DELAY_MS = 1_000;
+
+    private final KafkaConnection host;
+    private final QuotaEnforcer quotas;
+    private final Throttle produce;
+    private final Throttle fetch;
+
+    /// The client id of the latest request, which stands for that of an unread one.
+    private String clientId = "";
+
+    private @Nullable Runnable pausedRead;
+    private @Nullable DelayedFetch delayedFetch;
+    private boolean isDraining;
+
+    private record DelayedFetch(
+            FetchRequestData request,
+            InFlightRequest call,
+            KafkaApiHandler<FetchRequestData> next,
+            Future<?> timer) {}
+
+    ConnectionThrottle(KafkaConnection host, QuotaEnforcer quotas, RequestContext caller) {
+        this.host = host;
+        this.quotas = quotas;
+        this.produce = quotas.throttle(QuotaKey.PRODUCER_BYTE_RATE, caller, clientId);
+        this.fetch = quotas.throttle(QuotaKey.CONSUMER_BYTE_RATE, caller, clientId);
+    }
+
+    /// Wraps the final Produce and Fetch handlers of a listener, so that a gateway's request is
+    /// charged once and not per part.
+    static void wrapHandlers(KafkaHandlerRegistry handlers) {
+        handlers.<ProduceRequestData>wrap(
+                KafkaApi.PRODUCE,
+                next ->
+                        (request, call) -> {
+                            var inFlight = (InFlightRequest) call;
+                            inFlight.throttle().handleProduce(request, inFlight, next);
+                        });
+        handlers.<FetchRequestData>wrap(
+                KafkaApi.FETCH,
+                next ->
+                        (request, call) -> {
+                            var inFlight = (InFlightRequest) call;
+                            inFlight.throttle().handleFetch(request, inFlight, next);
+                        });
+    }
+
+    void onRequest(String requestClientId) {
+        clientId = requestClientId;
+    }
+
+    /// Returns whether the next Produce request may be read.
+    ///
+    /// @param retry if not, run on the event loop when the caller should ask again
+    boolean tryReadProduce(Runnable retry) {
+        if (isDraining) {
+            return true;
+        }
+        produce.setClient(host.caller(), clientId);
+        if (produce.tryAdmit(() -> host.execute(this::resumeRead))) {
+            return true;
+        }
+        pausedRead = retry;
+        return false;
+    }
+
+    boolean isReadPaused() {
+        return pausedRead != null;
+    }
+
+    /// Lifts the pause after the client has closed the connection. A producer with `acks=0` regards
+    /// the requests that were received meanwhile as delivered, so they are still processed.
+    void startDraining() {
+        isDraining = true;
+        resumeRead();
+    }
+
+    private void resumeRead() {
+        var retry = pausedRead;
+        pausedRead = null;
+        if (retry != null) {
+            retry.run();
+        }
+    }
+
+    private void handleProduce(
+            ProduceRequestData request,
+            InFlightRequest call,
+            KafkaApiHandler<ProduceRequestData> next) {
+        if (quotas.isActive()) {
+            produce.setClient(call.caller(), call.clientId());
+            // A producer that expects a response sends the request again.
+            if (isDraining && (request.acks() != 0 || produce.isAtDebtLimit())) {
+                call.completeWithoutResponse();
+                return;
+            }
+            produce.charge(call.sizeBytes());
+        }
+        next.handle(request, call);
+    }
+
+    private void handleFetch(
+            FetchRequestData request,
+            InFlightRequest call,
+            KafkaApiHandler<FetchRequestData> next) {
+        if (!quotas.isActive()) {
+            next.handle(request, call);
+            return;
+        }
+        fetch.setClient(call.caller(), call.clientId());
+        if (fetch.tryAdmit(() -> host.execute(this::endFetchDelay))) {
+            next.handle(request.setMaxBytes(fetch.limitResponseBytes(request.maxBytes())), call);
+            return;
+        }
+        var timer =
+                call.eventLoop()
+                        .schedule(this::endFetchDelay, MAX_FETCH_DELAY_MS, TimeUnit.MILLISECONDS);
+        delayedFetch = new DelayedFetch(request, call, next, timer);
+        call.onStopping(this::endFetchDelay);
+    }
+
+    private void endFetchDelay() {
+        var delayed = delayedFetch;
+        if (delayed == null) {
+            return;
+        }
+        delayedFetch = null;
+        delayed.timer().cancel(false);
+        if (host.isEnded()) {
+            return;
+        }
+        var request = delayed.request();
+        // An empty request also closes the fetch session, which would miss this request's changes.
+        var next =
+                fetch.remainingWaitMs() == 0
+                        ? request.setMaxBytes(fetch.limitResponseBytes(request.maxBytes()))
+                        : new FetchRequestData().setSessionId(request.sessionId());
+        delayed.call().runGuarded(() -> delayed.next().handle(next, delayed.call()));
+    }
+
+    /// Charges the records of a Fetch response, and sets `throttle_time_ms`. Thread-safe.
+    void onResponse(ApiMessage response) {
+        if (!quotas.isActive()) {
+            return;
+        }
+        if (response instanceof ProduceResponseData produced) {
+            produced.setThrottleTimeMs(
+                    (int) Math.min(produce.delayMs(), MAX_PRODUCE_THROTTLE_TIME_MS));
+        } else if (response instanceof FetchResponseData fetched) {
+            fetch.charge(recordBytes(fetched));
+            long waitMs = fetch.remainingWaitMs();
+            fetched.setThrottleTimeMs(
+                    (int) Math.min(waitMs > 0 ? waitMs : fetch.delayMs(), MAX_FETCH_DELAY_MS));
+        }
+    }
+
+    private static long recordBytes(FetchResponseData response) {
+        long bytes = 0;
+        for (var topic : response.responses()) {
+            for (var partition : topic.partitions()) {
+                bytes += partition.records() == null ? 0 : partition.records().sizeInBytes();
+            }
+        }
+        return bytes;
+    }
+
+    void close() {
+        pausedRead = null;
+        produce.close();
+        fetch.close();
+    }
+}

@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.limits;
+
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.MessageSanitizer;
+import dev.weir.broker.error.StreamErrors;
+import dev.weir.broker.limits.core.ClientQuota;
+import dev.weir.broker.limits.core.QuotaBuckets;
+import dev.weir.broker.limits.core.QuotaRules;
+import dev.weir.broker.metrics.RequestMeters;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.ImageDelta;
+import dev.weir.metadata.security.QuotaKey;
+import dev.weir.metadata.watch.ImageListener;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.function.LongSupplier;
+
+/// Enforces client quotas (KIP-13, KIP-55) on one node, for all of its protocols, connections and
+/// threads together. Streams and connections use a [Throttle], and single calls use [#delay].
+///
+/// Only requests that a client sent to this node count. Requests that were forwarded, or that are
+/// part of another request, have been charged where the client is connected.
+///
+/// Thread-safe; never blocks. Without quotas, every check is one volatile read.
+public final class QuotaEnforcer implements ImageListener {
+
+    private static final Logger LOG = LoggerFactory.getLogger(QuotaEnforcer.class);
+
+    private static final int MAX_BUCKETS = 10_000;
+    private static final long LOG_INTERVAL_MS = 60_000;
+    private static final int MAX_LOGGED_SCOPES = 1_000;
+
+    /// Runs a task once after a delay, on another thread.
+    public interface Scheduler {
+        Future<?> schedule(long delayMs, Runnable task);
+    }
+
+    private final Scheduler scheduler;
+    private final LongSupplier clockMs;
+    private final OpenStreamRegistry streams;
+    private final RequestMeters meters;
+    private final Set<Throttle> waiters = ConcurrentHashMap.newKeySet();
+
+    private volatile QuotaRules rules = QuotaRules.NONE;
+    private volatile boolean isActive;
+
+    // Guarded by `this`.
+    private final QuotaBuckets buckets = new QuotaBuckets(MAX_BUCKETS);
+    private final Set<ClientQuota.Scope> logged = new HashSet<>();
+    private long nextLogResetMs = Long.MIN_VALUE;
+
+    /// Creates an enforcer that has no quotas until it receives an image.
+    ///
+    /// @param clockMs the monotonic clock
+    /// @param streams ends delayed calls at shutdown
+    public QuotaEnforcer(
+            Scheduler scheduler,
+            LongSupplier clockMs,
+            OpenStreamRegistry streams,
+            RequestMeters meters) {
+        this.scheduler = scheduler;
+        this.clockMs = clockMs;
+        this.streams = streams;
+        this.meters = meters;
+    }
+
+    /// Returns an enforcer for code that runs without quotas. It must not be given any.
+    public static QuotaEnforcer none() {
+        return new QuotaEnforcer(
+                (_, _) -> new CompletableFuture<>(),
+                () -> 0,
+                new OpenStreamRegistry(),
+                RequestMeters.NONE);
+    }
+
+    /// Returns whether the cluster has any quota.
+    public boolean isActive() {
+        return isActive;
+    }
+
+    /// Creates the throttle of a stream, connection or call.
+    ///
+    /// @param clientId empty if the client has none
+    public Throttle throttle(QuotaKey key, RequestContext caller, String clientId) {
+        return new Throttle(this, key, caller, clientId);
+    }
+
+    /// Delays a single call until the current debt of its quota is paid off.
+    ///
+    /// @return completes on a thread that must not be blocked, or fails when the node stops.
+    ///   Cancelling it ends the wait
+    /// @throws ApiException `QUOTA_EXCEEDED` if the delay does not fit into the caller's deadline
+    ///   or [ApiLimits#ACK_TIMEOUT_MS]
+    public CompletableFuture<Void> delay(Throttle throttle, RequestContext caller) {
+        if (throttle.delayMs() >= caller.timeoutMs(nowMs(), ApiLimits.ACK_TIMEOUT_MS)) {
+            throw new ApiException(throttle.exceededError());
+        }
+        var delay = new CompletableFuture<Void>();
+        if (throttle.tryAdmit(() -> delay.complete(null))) {
+            delay.complete(null);
+            return delay;
+        }
+        OpenStreamRegistry.Stream call =
+                () -> delay.completeExceptionally(new ApiException(StreamErrors.stopping()));
+        streams.add(call);
+        var _ =
+                delay.whenComplete(
+                        (_, _) -> {
+                            streams.remove(call);
+                            throttle.close();
+                        });
+        return delay;
+    }
+
+    @Override
+    public void onSnapshot(ClusterImage image) {
+        var quotas = image.security().quotas();
+        if (!rules.isBasedOn(quotas)) {
+            update(new QuotaRules(quotas));
+        }
+    }
+
+    @Override
+    public void onDelta(ClusterImage image, ImageDelta delta) {
+        onSnapshot(image);
+    }
+
+    /// Applies new quotas to all streams and calls, including those that are waiting.
+    void update(QuotaRules newRules) {
+        synchronized (this) {
+            rules = newRules;
+            isActive = !newRules.isEmpty();
+            buckets.removeIf(scope -> !newRules.defines(scope));
+        }
+        if (!waiters.isEmpty()) {
+            var _ =
+                    scheduler.schedule(
+                            0, () -> List.copyOf(waiters).forEach(Throttle::onRulesChanged));
+        }
+    }
+
+    QuotaRules rules() {
+        return rules;
+    }
+
+    long nowMs() {
+        return clockMs.getAsLong();
+    }
+
+    /// Starts the timer of a wait whose delay was computed from `basis`.
+    @SuppressWarnings("ReferenceEquality") // Each change of the quotas creates new rules.
+    Future<?> addWaiter(Throttle throttle, QuotaRules basis, long delayMs, Runnable onExpired) {
+        waiters.add(throttle);
+        if (basis != rules) {
+            // The update did not see this waiter.
+            var _ = scheduler.schedule(0, throttle::onRulesChanged);
+        }
+        return scheduler.schedule(delayMs, onExpired);
+    }
+
+    void removeWaiter(Throttle throttle) {
+        waiters.remove(throttle);
+    }
+
+    synchronized long delayMs(ClientQuota quota) {
+        long nowMs = nowMs();
+        return buckets.bucket(quota, nowMs).delayMs(nowMs);
+    }
+
+    synchronized boolean isAtDebtLimit(ClientQuota quota) {
+        long nowMs = nowMs();
+        return buckets.bucket(quota, nowMs).isAtDebtLimit(nowMs);
+    }
+
+    void charge(ClientQuota quota, long bytes, RequestContext caller, String clientId) {
+        long addedMs;
+        boolean isLogged;
+        synchronized (this) {
+            long nowMs = nowMs();
+            var bucket = buckets.bucket(quota, nowMs);
+            long earlierMs = bucket.delayMs(nowMs);
+            bucket.charge(bytes, nowMs);
+            long delayMs = bucket.delayMs(nowMs);
+            if (delayMs == 0) {
+                return;
+            }
+            addedMs = delayMs - earlierMs;
+            isLogged = shouldLog(quota.scope(), nowMs);
+        }
+        meters.throttled(quota.scope().key().configName(), addedMs);
+        if (isLogged) {
+            LOG.atWarn()
+                    .addKeyValue("principal", MessageSanitizer.quote(caller.principal().name()))
+                    .addKeyValue("clientId", MessageSanitizer.quote(clientId))
+                    .addKeyValue("client", caller.host())
+                    .addKeyValue("quota", quota.scope().key().configName())
+                    .addKeyValue("bytesPerSecond", (long) quota.bytesPerSecond())
+                    .log("Throttling a client that exceeds its quota");
+        }
+    }
+
+    private boolean shouldLog(ClientQuota.Scope scope, long nowMs) {
+        if (nowMs >= nextLogResetMs) {
+            nextLogResetMs = nowMs + LOG_INTERVAL_MS;
+            logged.clear();
+        }
+        return logged.size() < MAX_LOGGED_SCOPES && logged.add(scope);
+    }
+}
