@@ -301,7 +301,8 @@ public final class BrokerNode implements AutoCloseable {
             ServiceWiring clientServices,
             AuthenticationService authentication,
             StallMonitor stallMonitor) {
-        var listeners = new NodeListeners(config, loops, state, authentication, metrics);
+        var listeners =
+                new NodeListeners(config, loops, state, authentication, metrics, tls, audit);
         shutdown.add(
                 Component.INTERNAL_LISTENER,
                 listeners.openInternalListener(internalServices, clientServices)::close);

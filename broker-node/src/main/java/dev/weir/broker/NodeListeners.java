@@ -1,22 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import com.sun.net.httpserver.HttpsConfigurator;
+
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.config.Listener;
 import dev.weir.broker.grpc.GrpcServer;
+import dev.weir.broker.grpc.ListenerSetup;
 import dev.weir.broker.grpc.ParsedRequestLimiter;
 import dev.weir.broker.grpc.ResponseSizeLimiter;
 import dev.weir.broker.limits.NodeReadiness;
+import dev.weir.broker.metrics.ConnectionRefusals;
 import dev.weir.broker.metrics.MetricsEndpoint;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.net.EventLoops;
+import dev.weir.broker.net.ProtocolDetector;
+import dev.weir.broker.security.AuditLog;
 import dev.weir.broker.security.authn.AuthenticationService;
+import dev.weir.broker.tls.NodeTls;
+import dev.weir.broker.tls.ServerTls;
+import dev.weir.broker.tls.TlsAcceptor;
 
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -26,12 +39,15 @@ import java.util.function.BooleanSupplier;
 ///
 /// @param loops the event loops that serve the connections
 /// @param state determines whether client calls are accepted
+/// @param tls the node's certificates; null without `tls.dir`
 record NodeListeners(
         BrokerConfig config,
         EventLoops loops,
         NodeReadiness state,
         AuthenticationService authentication,
-        NodeMetrics metrics) {
+        NodeMetrics metrics,
+        @Nullable NodeTls tls,
+        AuditLog audit) {
 
     /// Opens the listener for other nodes, which serves immediately.
     ///
@@ -68,14 +84,40 @@ record NodeListeners(
             List<ServerServiceDefinition> services,
             ServiceWiring wiring)
             throws IOException {
-        boolean isKafkaEnabled = config.get(BrokerConfigKey.KAFKA_PROTOCOL_ENABLE);
+        var protocols = new ArrayList<ProtocolDetector.AlternateProtocol>();
+        if (config.get(BrokerConfigKey.KAFKA_PROTOCOL_ENABLE)) {
+            protocols.add(wiring.createKafkaAdapter(listener, state, loops));
+        }
         return GrpcServer.start(
-                listener,
-                loops,
-                services,
-                state,
-                metrics,
-                isKafkaEnabled ? wiring.createKafkaAdapter(listener, state, loops) : null);
+                listener, loops, services, state, metrics, setup(listener, protocols));
+    }
+
+    private ListenerSetup setup(
+            GrpcServer.ListenerConfig listener,
+            List<ProtocolDetector.AlternateProtocol> protocols) {
+        boolean isClient = listener.peerType() == GrpcServer.PeerType.CLIENTS;
+        var name = isClient ? Listener.CLIENT : Listener.INTERNAL;
+        var maxPerAddress = isClient ? config.find(BrokerConfigKey.MAX_CONNECTIONS_PER_IP) : null;
+        if (tls == null || !isClient) {
+            return ListenerSetup.plaintext(
+                    new ConnectionRefusals(metrics, name.label()), maxPerAddress, protocols);
+        }
+        var acceptor =
+                new TlsAcceptor(
+                        new ServerTls(tls, config, name, metrics, audit),
+                        config,
+                        name,
+                        listener.maxConnections(),
+                        false);
+        return ListenerSetup.tls(acceptor, listener.maxConnections(), maxPerAddress, protocols);
+    }
+
+    /// Returns the TLS configuration of the console or the metrics listener, or null if it serves
+    /// plain HTTP.
+    @Nullable HttpsConfigurator https(Listener listener) {
+        return tls == null || config.isOpen(listener)
+                ? null
+                : new ServerTls(tls, config, listener, metrics, audit).httpsConfigurator();
     }
 
     /// Opens the web console. Returns empty if it is disabled or its default address is in use.

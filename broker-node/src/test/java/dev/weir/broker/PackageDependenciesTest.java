@@ -73,7 +73,7 @@ class PackageDependenciesTest {
                     // Protocol adapters.
                     "grpc: admin catalog config coordinator error explain fetch group health limits"
                             + " metadata metrics net problem produce reassignment routing security"
-                            + " status GRPC",
+                            + " status tls GRPC",
                     "console: catalog error fetch limits metadata net resend security GRPC",
                     "kafka: admin catalog config coordinator error explain fetch gateway group"
                             + " limits metadata metrics net produce reassignment routing security");

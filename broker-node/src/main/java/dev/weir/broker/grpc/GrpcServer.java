@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc;
 
+import dev.weir.broker.config.Listener;
 import dev.weir.broker.limits.NodeReadiness;
+import dev.weir.broker.metrics.ConnectionRefusals;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.ProtocolDetector;
@@ -18,7 +20,6 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.netty.channel.ChannelOption;
 
-import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
@@ -30,7 +31,7 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /// A gRPC listener for either clients or other nodes. It configures grpc-netty with explicit limits
-/// and can share its port with the Kafka protocol. Calls run directly on the event loops.
+/// and can add TLS and other protocols to its port. Calls run directly on the event loops.
 ///
 /// Only the owner calls [#start] and [#close].
 public final class GrpcServer implements AutoCloseable {
@@ -44,6 +45,7 @@ public final class GrpcServer implements AutoCloseable {
 
     private static final int RESET_WINDOW_S = 30;
     private static final int MAX_HEADER_BYTES = 8 * 1024;
+    private static final long HTTP2_HANDSHAKE_TIMEOUT_MS = 10_000;
 
     /// The HTTP/2 flow-control window. It fits the five batches of 256 KiB that a producer may have
     /// in flight to one partition; with 1 MiB, the producer would wait for each window update. A
@@ -68,6 +70,7 @@ public final class GrpcServer implements AutoCloseable {
 
     private final Server server;
     private final HealthStatusManager health;
+    private final ListenerSetup setup;
 
     /// The kind of peer that a listener serves.
     public enum PeerType {
@@ -97,12 +100,13 @@ public final class GrpcServer implements AutoCloseable {
             AuthenticationService authentication,
             UUID clusterId) {}
 
-    private GrpcServer(Server server, HealthStatusManager health) {
+    private GrpcServer(Server server, HealthStatusManager health, ListenerSetup setup) {
+        this.setup = setup;
         this.server = server;
         this.health = health;
     }
 
-    /// Starts a listener that serves only gRPC.
+    /// Starts a listener that serves only gRPC, without TLS.
     ///
     /// @throws IOException if the address cannot be bound
     public static GrpcServer start(
@@ -112,7 +116,11 @@ public final class GrpcServer implements AutoCloseable {
             NodeReadiness state,
             NodeMetrics metrics)
             throws IOException {
-        return start(listener, loops, services, state, metrics, null);
+        var name = listener.peerType() == PeerType.CLIENTS ? Listener.CLIENT : Listener.INTERNAL;
+        var setup =
+                ListenerSetup.plaintext(
+                        new ConnectionRefusals(metrics, name.label()), null, List.of());
+        return start(listener, loops, services, state, metrics, setup);
     }
 
     /// Starts a listener. The gRPC health service reports `NOT_SERVING` until [#setServing] is
@@ -120,7 +128,7 @@ public final class GrpcServer implements AutoCloseable {
     ///
     /// @param loops serve the connections; the caller closes them after the server
     /// @param services Weir's services; health and reflection are added
-    /// @param otherProtocol a second protocol to serve on the same port, or null
+    /// @param setup TLS and the other protocols on the port
     /// @throws IOException if the address cannot be bound
     public static GrpcServer start(
             ListenerConfig listener,
@@ -128,7 +136,7 @@ public final class GrpcServer implements AutoCloseable {
             List<ServerServiceDefinition> services,
             NodeReadiness state,
             NodeMetrics metrics,
-            ProtocolDetector.@Nullable AlternateProtocol otherProtocol)
+            ListenerSetup setup)
             throws IOException {
         var health = new HealthStatusManager();
         health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, ServingStatus.NOT_SERVING);
@@ -136,9 +144,7 @@ public final class GrpcServer implements AutoCloseable {
         var builder =
                 NettyServerBuilder.forAddress(
                                 listener.address(),
-                                otherProtocol == null
-                                        ? http2
-                                        : ProtocolDetector.shared(http2, otherProtocol))
+                                ProtocolDetector.shared(http2, setup.protocols(), setup))
                         .withChildOption(ChannelOption.ALLOCATOR, loops.buffers())
                         .withChildOption(
                                 ChannelOption.RECVBUF_ALLOCATOR,
@@ -150,6 +156,9 @@ public final class GrpcServer implements AutoCloseable {
                         .bossEventLoopGroup(loops.acceptor())
                         .workerEventLoopGroup(loops.workers())
                         .directExecutor()
+                        .handshakeTimeout(
+                                setup.handshakeTimeoutMs() + HTTP2_HANDSHAKE_TIMEOUT_MS,
+                                TimeUnit.MILLISECONDS)
                         .intercept(
                                 new CallerInterceptor(
                                         state,
@@ -170,7 +179,7 @@ public final class GrpcServer implements AutoCloseable {
         }
         services.forEach(builder::addService);
         applyLimits(builder, listener);
-        return new GrpcServer(builder.build().start(), health);
+        return new GrpcServer(builder.build().start(), health, setup);
     }
 
     private static ConnectionLimiter connectionLimiter(
@@ -196,7 +205,6 @@ public final class GrpcServer implements AutoCloseable {
                                         ? AuthenticationService.MAX_TOKEN_BYTES
                                         : 0))
                 .flowControlWindow(FLOW_WINDOW_BYTES)
-                .handshakeTimeout(10, TimeUnit.SECONDS)
                 .keepAliveTime(KEEP_ALIVE_TIME_MS, TimeUnit.MILLISECONDS)
                 .keepAliveTimeout(listener.keepAliveTimeoutMs(), TimeUnit.MILLISECONDS);
         if (listener.peerType() == PeerType.CLIENTS) {
@@ -242,6 +250,7 @@ public final class GrpcServer implements AutoCloseable {
             server.shutdownNow();
             awaitTermination(1_000);
         }
+        setup.close();
     }
 
     @Override

@@ -332,8 +332,8 @@ public record BrokerConfigKey<T>(
                     "",
                     null,
                     "The address of the token issuer's public keys, as a JSON Web Key Set. Setting"
-                        + " it enables logins with JSON Web Tokens for all protocols. Requires"
-                        + " `tls.dir`, the expected issuer and the expected audience.");
+                            + " it enables logins with JSON Web Tokens for all protocols. Requires"
+                            + " `tls.dir`, the expected issuer and the expected audience.");
     public static final BrokerConfigKey<Long> OAUTH_JWKS_REFRESH_MS =
             optional(
                     "sasl.oauthbearer.jwks.endpoint.refresh.ms",
@@ -341,7 +341,7 @@ public record BrokerConfigKey<T>(
                     "ms",
                     "3600000",
                     "The age at which the next login fetches the issuer's keys again. A token with"
-                        + " an unknown key causes a fetch earlier.");
+                            + " an unknown key causes a fetch earlier.");
     public static final BrokerConfigKey<String> OAUTH_ISSUER =
             optional(
                     "sasl.oauthbearer.expected.issuer",
@@ -363,7 +363,7 @@ public record BrokerConfigKey<T>(
                     "",
                     "sub",
                     "The claim that holds the user name. Choose one that users cannot set"
-                        + " themselves.");
+                            + " themselves.");
     public static final BrokerConfigKey<Integer> OAUTH_CLOCK_SKEW_SECONDS =
             optional(
                     "sasl.oauthbearer.clock.skew.seconds",
@@ -371,7 +371,7 @@ public record BrokerConfigKey<T>(
                     "s",
                     "30",
                     "The time for which a token is accepted after its `exp` claim and before its"
-                        + " `nbf` claim.");
+                            + " `nbf` claim.");
     public static final BrokerConfigKey<Long> METADATA_HISTORY_MS =
             optional(
                     "metadata.history.ms",
@@ -480,6 +480,44 @@ public record BrokerConfigKey<T>(
                     "The maximum number of client connections. Further connections are closed"
                             + " immediately. The limit is reduced if the process's open file limit"
                             + " (`ulimit -n`) is too low for it.");
+    public static final BrokerConfigKey<Integer> MAX_CONNECTIONS_PER_IP =
+            optional(
+                    "max.connections.per.ip",
+                    ConfigValueType.integer(1, Integer.MAX_VALUE),
+                    "",
+                    null,
+                    "The maximum number of client connections from one IP address. Further"
+                            + " connections are closed immediately. By default, only"
+                            + " `max.connections` applies.");
+
+    public static final BrokerConfigKey<Integer> TLS_HANDSHAKES_MAX =
+            optional(
+                    "tls.handshakes.max",
+                    ConfigValueType.integer(1, 100_000),
+                    "",
+                    "1024",
+                    "The maximum number of incomplete TLS handshakes at the client listener, and"
+                            + " again at the internal listener. At the limit, the oldest handshake"
+                            + " of the address with the most handshakes is closed.");
+
+    public static final BrokerConfigKey<Integer> TLS_HANDSHAKES_MAX_PER_IP =
+            optional(
+                    "tls.handshakes.max.per.ip",
+                    ConfigValueType.integer(1, 100_000),
+                    "",
+                    "256",
+                    "The maximum number of incomplete TLS handshakes from one IP address. Further"
+                            + " connections from it are closed immediately.");
+
+    public static final BrokerConfigKey<Integer> TLS_HANDSHAKE_TIMEOUT_MS =
+            optional(
+                    "tls.handshake.timeout.ms",
+                    ConfigValueType.integer(100, 600_000),
+                    "ms",
+                    "10000",
+                    "The time within which a new connection to the client or internal listener"
+                            + " must complete its TLS handshake.");
+
     public static final BrokerConfigKey<Integer> CONNECTION_CALLS_MAX =
             optional(
                     "connection.calls.max",

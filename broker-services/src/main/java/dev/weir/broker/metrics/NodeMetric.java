@@ -132,6 +132,11 @@ public enum NodeMetric {
             "counter",
             "Client connections that were closed immediately because `max.connections` was"
                     + " reached."),
+    CONNECTIONS_REFUSED(
+            "weir_connections_refused_total",
+            "counter",
+            "Connections that were refused or closed because of TLS, a limit or abuse, by"
+                    + " `listener` and `cause`. The causes are listed in `docs/reference/tls.md`."),
     KAFKA_CONNECTIONS(
             "weir_kafka_open_connections",
             "gauge",
@@ -154,12 +159,12 @@ public enum NodeMetric {
             "weir_authentication_logins_total",
             "counter",
             "Successful logins, by `mechanism`. A connection counts once for each credential, and"
-                + " again when it re-authenticates."),
+                    + " again when it re-authenticates."),
     LOGIN_FAILURES(
             "weir_authentication_failures_total",
             "counter",
             "Refused logins, by `mechanism` and `cause`. See Troubleshooting in"
-                + " `docs/guides/authentication.md`."),
+                    + " `docs/guides/authentication.md`."),
     REPLICATION_SENT(
             "weir_replication_sent_bytes_total",
             "counter",

@@ -18,10 +18,9 @@ import io.netty.util.AsciiString;
 import org.jspecify.annotations.Nullable;
 
 import java.util.List;
-import java.util.function.Supplier;
 
-/// Lets gRPC and another protocol, in practice Kafka's, share one port by inspecting the first four
-/// bytes of each connection.
+/// Lets gRPC and other protocols, such as Kafka's, share one port by inspecting the first four
+/// bytes of each connection. With TLS, these are the first decrypted bytes.
 ///
 /// The HTTP/2 handlers are added only after detection, because an HTTP/2 server sends data without
 /// waiting for the client. This class uses gRPC's Netty internals, so retest it with each gRPC
@@ -33,7 +32,19 @@ public final class ProtocolDetector {
 
     private ProtocolDetector() {}
 
-    /// The protocol that shares the port with gRPC.
+    /// Prepares a listener's connections. Its methods run on the connection's event loop.
+    public interface ConnectionSetup {
+        /// Called for a new connection, before it is read. May add handlers at the start of its
+        /// pipeline.
+        void onAccepted(Channel connection);
+
+        /// Called when a connection turns out to be HTTP/2.
+        ///
+        /// @return additional transport attributes for its calls
+        Attributes onHttp2(Channel connection, GrpcHttp2ConnectionHandler http2);
+    }
+
+    /// A protocol that shares the port with gRPC.
     public interface AlternateProtocol {
 
         /// Returns whether a connection that starts with these four bytes uses this protocol.
@@ -44,19 +55,22 @@ public final class ProtocolDetector {
         ChannelHandler handler(Channel connection);
     }
 
-    /// Wraps `credentials` so that the server's port also accepts `alternate`.
+    /// Wraps `credentials` so that the server's port also accepts `alternates`.
     public static ServerCredentials shared(
-            ServerCredentials credentials, AlternateProtocol alternate) {
+            ServerCredentials credentials,
+            List<AlternateProtocol> alternates,
+            ConnectionSetup setup) {
         var http2 = InternalNettyServerCredentials.toNegotiator(credentials);
-        InternalProtocolNegotiator.ServerFactory both =
-                pool -> new Negotiator(http2.newNegotiator(pool), alternate);
-        return InternalNettyServerCredentials.create(both);
+        InternalProtocolNegotiator.ServerFactory all =
+                pool -> new Negotiator(http2.newNegotiator(pool), alternates, setup);
+        return InternalNettyServerCredentials.create(all);
     }
 
     private record Negotiator(
-            InternalProtocolNegotiator.ProtocolNegotiator http2, AlternateProtocol alternate)
+            InternalProtocolNegotiator.ProtocolNegotiator http2,
+            List<AlternateProtocol> alternates,
+            ConnectionSetup setup)
             implements InternalProtocolNegotiator.ProtocolNegotiator {
-
         @Override
         public AsciiString scheme() {
             return http2.scheme();
@@ -64,7 +78,7 @@ public final class ProtocolDetector {
 
         @Override
         public ChannelHandler newHandler(GrpcHttp2ConnectionHandler connection) {
-            return new DetectingHandler(() -> http2.newHandler(connection), alternate);
+            return new DetectingHandler(this, connection);
         }
 
         @Override
@@ -74,28 +88,27 @@ public final class ProtocolDetector {
     }
 
     private static final class DetectingHandler extends ByteToMessageDecoder {
-
-        private final Supplier<ChannelHandler> http2;
-        private final AlternateProtocol alternate;
+        private final Negotiator negotiator;
+        private final GrpcHttp2ConnectionHandler http2;
 
         /// The event that starts gRPC's negotiation, held until the connection is known to be
         /// HTTP/2.
         private @Nullable ProtocolNegotiationEvent negotiationEvent;
 
-        DetectingHandler(Supplier<ChannelHandler> http2, AlternateProtocol alternate) {
+        DetectingHandler(Negotiator negotiator, GrpcHttp2ConnectionHandler http2) {
+            this.negotiator = negotiator;
             this.http2 = http2;
-            this.alternate = alternate;
+        }
+
+        @Override
+        public void handlerAdded(ChannelHandlerContext ctx) {
+            negotiator.setup().onAccepted(ctx.channel());
         }
 
         @Override
         public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
             if (event instanceof ProtocolNegotiationEvent negotiation) {
-                var attributes =
-                        InternalProtocolNegotiationEvent.getAttributes(negotiation).toBuilder()
-                                .set(CHANNEL, ctx.channel())
-                                .build();
-                negotiationEvent =
-                        InternalProtocolNegotiationEvent.withAttributes(negotiation, attributes);
+                negotiationEvent = negotiation;
             } else {
                 ctx.fireUserEventTriggered(event);
             }
@@ -106,21 +119,36 @@ public final class ProtocolDetector {
             if (bytes.readableBytes() < 4) {
                 return;
             }
-            var pipeline = ctx.pipeline();
-            if (alternate.matches(bytes.getInt(bytes.readerIndex()))) {
-                var handler = alternate.handler(ctx.channel());
-                pipeline.addAfter(ctx.name(), null, handler);
-                while (!handler.equals(pipeline.last())) {
-                    pipeline.removeLast();
-                }
-            } else {
-                pipeline.addAfter(ctx.name(), null, http2.get());
-                if (negotiationEvent != null) {
-                    ctx.fireUserEventTriggered(negotiationEvent);
-                }
-            }
+            int firstBytes = bytes.getInt(bytes.readerIndex());
+            negotiator.alternates().stream()
+                    .filter(alternate -> alternate.matches(firstBytes))
+                    .findFirst()
+                    .ifPresentOrElse(alternate -> start(ctx, alternate), () -> startHttp2(ctx));
             // Removing the decoder passes the buffered bytes to the next handler.
-            pipeline.remove(this);
+            ctx.pipeline().remove(this);
+        }
+
+        private static void start(ChannelHandlerContext ctx, AlternateProtocol alternate) {
+            var pipeline = ctx.pipeline();
+            var handler = alternate.handler(ctx.channel());
+            pipeline.addAfter(ctx.name(), null, handler);
+            while (!handler.equals(pipeline.last())) {
+                pipeline.removeLast();
+            }
+        }
+
+        private void startHttp2(ChannelHandlerContext ctx) {
+            ctx.pipeline().addAfter(ctx.name(), null, negotiator.http2().newHandler(http2));
+            if (negotiationEvent != null) {
+                var attributes =
+                        InternalProtocolNegotiationEvent.getAttributes(negotiationEvent).toBuilder()
+                                .set(CHANNEL, ctx.channel())
+                                .setAll(negotiator.setup().onHttp2(ctx.channel(), http2))
+                                .build();
+                ctx.fireUserEventTriggered(
+                        InternalProtocolNegotiationEvent.withAttributes(
+                                negotiationEvent, attributes));
+            }
         }
     }
 }

@@ -1,0 +1,271 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.tls;
+
+import dev.weir.broker.metrics.RefusalCause;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
+import io.netty.channel.socket.DuplexChannel;
+import io.netty.handler.codec.DecoderException;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+
+import org.jspecify.annotations.Nullable;
+
+import java.net.InetSocketAddress;
+import java.util.Objects;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+import javax.net.ssl.SSLException;
+
+/// The handler between the socket and the `SslHandler` of one connection. It tells TLS from
+/// plaintext by the first byte, limits the time and memory of the handshake, and reports each
+/// refusal once.
+///
+/// Not thread-safe, except for [#evict]: its state is confined to the connection's event loop.
+final class HandshakeGate extends ChannelDuplexHandler {
+    /// How long a refused peer may keep sending. Closing a socket with unread data resets the
+    /// connection, and the peer would then see that instead of the alert.
+    private static final long LINGER_MS = 1_000;
+
+    /// The maximum number of unsent records. [PacedWriter] stays far below it, so only the replies
+    /// to a flood of key updates can reach it.
+    private static final int MAX_UNSENT_RECORDS = 8_192;
+
+    private enum State {
+        AWAITING_FIRST_BYTE,
+        HANDSHAKING,
+        ESTABLISHED,
+        /// Refused or closed. Further input is discarded.
+        ENDED
+    }
+
+    private final TlsAcceptor acceptor;
+    private final Channel channel;
+    private final InetSocketAddress peer;
+    private final TrickleDetector trickle = new TrickleDetector();
+    private State state = State.AWAITING_FIRST_BYTE;
+    private @Nullable ChannelHandlerContext context;
+    private @Nullable Future<?> timeout;
+
+    /// The handshake task that is queued or running. The socket is not read meanwhile, because the
+    /// `SslHandler` would buffer the input without a limit.
+    private @Nullable Runnable task;
+
+    private boolean isLingering;
+    private boolean hasDecrypted;
+
+    HandshakeGate(TlsAcceptor acceptor, Channel channel) {
+        this.acceptor = acceptor;
+        this.channel = channel;
+        this.peer = (InetSocketAddress) channel.remoteAddress();
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext ctx) {
+        context = ctx;
+        Runnable onTimeout = () -> abort(RefusalCause.HANDSHAKE_TIMEOUT);
+        timeout =
+                ctx.executor()
+                        .schedule(onTimeout, acceptor.handshakeTimeoutMs(), TimeUnit.MILLISECONDS);
+        acceptor.handshakes().add(peer.getAddress(), this).ifPresent(HandshakeGate::evict);
+    }
+
+    /// Closes the connection because there are too many handshakes. Thread-safe.
+    private void evict() {
+        channel.eventLoop()
+                .execute(
+                        () -> {
+                            if (state != State.ESTABLISHED) {
+                                abort(RefusalCause.HANDSHAKE_LIMIT);
+                            }
+                        });
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+        var bytes = (ByteBuf) message;
+        if (state == State.AWAITING_FIRST_BYTE && bytes.isReadable()) {
+            onFirstBytes(ctx, bytes);
+        }
+        switch (state) {
+            case AWAITING_FIRST_BYTE, ENDED -> bytes.release();
+            case HANDSHAKING -> ctx.fireChannelRead(bytes);
+            case ESTABLISHED -> readEstablished(ctx, bytes);
+        }
+    }
+
+    private void onFirstBytes(ChannelHandlerContext ctx, ByteBuf bytes) {
+        if (!PlaintextReply.isPlaintext(bytes)) {
+            state = State.HANDSHAKING;
+            var ssl = acceptor.newHandler(this::runTask);
+            ssl.setCumulator(HeapCumulator.INSTANCE);
+            ctx.pipeline().addAfter(ctx.name(), null, ssl);
+            var sslName = ctx.pipeline().context(ssl).name();
+            ctx.pipeline().addAfter(sslName, null, new PacedWriter(ctx));
+            ctx.pipeline().addAfter(sslName, null, new SslObserver());
+        } else if (acceptor.isPlaintextAccepted()) {
+            state = State.ESTABLISHED;
+            endHandshake();
+            ctx.pipeline().remove(this);
+        } else {
+            state = State.ENDED;
+            acceptor.refusals().record(RefusalCause.PLAINTEXT, peer);
+            var _ = ctx.write(PlaintextReply.to(bytes));
+            linger(ctx);
+        }
+    }
+
+    private void readEstablished(ChannelHandlerContext ctx, ByteBuf bytes) {
+        int sizeBytes = bytes.readableBytes();
+        hasDecrypted = false;
+        ctx.fireChannelRead(bytes);
+        if (hasDecrypted) {
+            trickle.onComplete();
+        } else if (trickle.onPiece(sizeBytes)) {
+            abort(RefusalCause.SLOW_REQUEST);
+        }
+        var unsent = channel.unsafe().outboundBuffer();
+        if (unsent != null && unsent.size() > MAX_UNSENT_RECORDS) {
+            abort(RefusalCause.UNREAD_RESPONSES);
+        }
+    }
+
+    private void runTask(Runnable handshakeTask) {
+        Runnable queued =
+                new Runnable() {
+                    @Override
+                    public void run() {
+                        try {
+                            handshakeTask.run();
+                        } finally {
+                            channel.eventLoop().execute(() -> onTaskDone(this));
+                        }
+                    }
+                };
+        task = queued;
+        channel.config().setAutoRead(false);
+        acceptor.threads().execute(queued);
+    }
+
+    private void onTaskDone(Runnable done) {
+        // The handshake has resumed by now, and may have started its next task.
+        if (done.equals(task)) {
+            task = null;
+            channel.config().setAutoRead(true);
+        }
+    }
+
+    @Override
+    public void read(ChannelHandlerContext ctx) {
+        if (task == null) {
+            ctx.read();
+        }
+    }
+
+    @Override
+    public void close(ChannelHandlerContext ctx, ChannelPromise promise) {
+        if (state == State.ENDED && channel.isActive()) {
+            linger(ctx);
+            channel.closeFuture().addListener(_ -> promise.trySuccess());
+        } else {
+            var _ = ctx.close(promise);
+        }
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext ctx) {
+        if (state == State.AWAITING_FIRST_BYTE || state == State.HANDSHAKING) {
+            acceptor.refusals().record(RefusalCause.CLOSED_BY_PEER, peer);
+        }
+        state = State.ENDED;
+        endHandshake();
+        if (task != null) {
+            acceptor.threads().remove(task);
+        }
+        ctx.fireChannelInactive();
+    }
+
+    /// Sends what has been written, and closes the connection when the peer has closed it too.
+    private void linger(ChannelHandlerContext ctx) {
+        if (isLingering) {
+            return;
+        }
+        isLingering = true;
+        ctx.writeAndFlush(Unpooled.EMPTY_BUFFER)
+                .addListener(
+                        _ -> {
+                            var _ = ((DuplexChannel) channel).shutdownOutput();
+                        });
+        channel.config().setAutoRead(true);
+        var _ = ctx.executor().schedule(this::closeSocket, LINGER_MS, TimeUnit.MILLISECONDS);
+    }
+
+    private void abort(RefusalCause cause) {
+        if (state != State.ENDED) {
+            state = State.ENDED;
+            acceptor.refusals().record(cause, peer);
+        }
+        closeSocket();
+    }
+
+    private void closeSocket() {
+        var _ = Objects.requireNonNull(context).close();
+    }
+
+    private void endHandshake() {
+        acceptor.handshakes().remove(peer.getAddress(), this);
+        if (timeout != null) {
+            timeout.cancel(false);
+            timeout = null;
+        }
+    }
+
+    /// Receives the results of the `SslHandler`, and keeps its exceptions from the protocols, which
+    /// would log them as their own.
+    private final class SslObserver extends ChannelInboundHandlerAdapter {
+        @Override
+        public void channelRead(ChannelHandlerContext ctx, Object message) {
+            hasDecrypted = true;
+            ctx.fireChannelRead(message);
+        }
+
+        @Override
+        public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+            if (!(event instanceof SslHandshakeCompletionEvent completion)) {
+                ctx.fireUserEventTriggered(event);
+            } else if (state == State.HANDSHAKING && completion.isSuccess()) {
+                state = State.ESTABLISHED;
+                endHandshake();
+                ServerTls.forbidRenegotiation(ctx.pipeline().get(SslHandler.class).engine());
+                // From here on, the protocol decides when to read.
+                task = null;
+                channel.config().setAutoRead(true);
+            } else if (state == State.HANDSHAKING) {
+                // The SslHandler sends the alert and then closes the connection.
+                state = State.ENDED;
+                acceptor.tls().onHandshakeFailed(completion.cause(), peer);
+            }
+        }
+
+        @Override
+        public void exceptionCaught(ChannelHandlerContext ctx, Throwable failure) {
+            var cause = failure instanceof DecoderException ? failure.getCause() : failure;
+            if (state == State.HANDSHAKING) {
+                state = State.ENDED;
+                acceptor.tls().onHandshakeFailed(failure, peer);
+                closeSocket();
+            } else if (state == State.ESTABLISHED && cause instanceof SSLException) {
+                abort(RefusalCause.INVALID_RECORD);
+            } else if (state == State.ESTABLISHED) {
+                ctx.fireExceptionCaught(failure);
+            }
+        }
+    }
+}

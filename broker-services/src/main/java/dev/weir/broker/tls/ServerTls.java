@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.tls;
+
+import com.sun.net.httpserver.HttpsConfigurator;
+
+import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.config.Listener;
+import dev.weir.broker.metrics.ConnectionRefusals;
+import dev.weir.broker.metrics.NodeMetrics;
+import dev.weir.broker.metrics.RefusalCause;
+import dev.weir.broker.security.AuditEvent;
+import dev.weir.broker.security.AuditLog;
+
+import io.netty.handler.codec.DecoderException;
+import io.netty.handler.ssl.NotSslRecordException;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.security.GeneralSecurityException;
+import java.security.SecureRandom;
+
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.TrustManager;
+
+/// The TLS settings of one listener. It creates the JDK's engine for each connection, and reports
+/// failed handshakes.
+///
+/// Sessions are never resumed, because each engine has its own `SSLContext`. A resumed session
+/// would skip the certificates of both sides: a client would keep its access after its authority
+/// was dropped, and its old identity after a renewal.
+///
+/// Thread-safe.
+public final class ServerTls {
+    private static final String[] PROTOCOLS = {"TLSv1.3", "TLSv1.2"};
+
+    /// In order of preference. AES-128 needs the least CPU.
+    private static final String[] CIPHER_SUITES = {
+        "TLS_AES_128_GCM_SHA256",
+        "TLS_AES_256_GCM_SHA384",
+        "TLS_CHACHA20_POLY1305_SHA256",
+        "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
+        "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
+        "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384",
+        "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384",
+        "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256",
+        "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256"
+    };
+
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    private final KeyManager[] identity;
+    private final TrustManager[] verifier;
+    private final boolean isNodeRequired;
+    private final Listener listener;
+    private final ConnectionRefusals refusals;
+    private final AuditLog audit;
+
+    /// Creates the settings. The internal listener presents the certificate in `tls.dir`, and
+    /// requires a node's certificate unless it is open. The others present [NodeTls#clientFacing],
+    /// and accept clients with and without a certificate.
+    public ServerTls(
+            NodeTls tls,
+            BrokerConfig config,
+            Listener listener,
+            NodeMetrics metrics,
+            AuditLog audit) {
+        boolean isInternal = listener == Listener.INTERNAL;
+        this.identity =
+                new KeyManager[] {(isInternal ? tls.node() : tls.clientFacing()).keyManager()};
+        this.isNodeRequired = isInternal && !config.isOpen(listener);
+        this.verifier =
+                new TrustManager[] {
+                    new PeerCertificateVerifier(tls.node().trustManager(), isNodeRequired)
+                };
+        this.listener = listener;
+        this.refusals = new ConnectionRefusals(metrics, listener.label());
+        this.audit = audit;
+        // Loads the JDK's classes now, instead of on an event loop.
+        var _ = newEngine();
+    }
+
+    /// Returns the configuration for the JDK's `HttpsServer`. The client's verified certificate, if
+    /// it presented one, is in the exchange's session.
+    public HttpsConfigurator httpsConfigurator() {
+        return new ServerHttpsConfigurator(this);
+    }
+
+    ConnectionRefusals refusals() {
+        return refusals;
+    }
+
+    /// Returns the engine for a new connection, which uses the current certificates.
+    SSLEngine newEngine() {
+        try {
+            var context = SSLContext.getInstance("TLS");
+            context.init(identity, verifier, RANDOM);
+            var engine = context.createSSLEngine();
+            engine.setUseClientMode(false);
+            engine.setSSLParameters(parameters());
+            return engine;
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("the JDK does not support TLS", e);
+        }
+    }
+
+    /// Makes any later handshake of a connection fail. A TLS 1.2 renegotiation would bypass the
+    /// handshake limits and could change the peer's certificate.
+    static void forbidRenegotiation(SSLEngine engine) {
+        if (engine.getSession().getProtocol().equals("TLSv1.2")) {
+            engine.setEnabledProtocols(new String[0]);
+        }
+    }
+
+    SSLParameters parameters() {
+        var parameters = new SSLParameters(CIPHER_SUITES, PROTOCOLS);
+        parameters.setUseCipherSuitesOrder(true);
+        if (isNodeRequired) {
+            parameters.setNeedClientAuth(true);
+        } else {
+            parameters.setWantClientAuth(true);
+        }
+        return parameters;
+    }
+
+    /// Counts and logs a failed handshake. A rejected certificate is also a failed login.
+    void onHandshakeFailed(Throwable failure, InetSocketAddress peer) {
+        var cause = RefusalCause.CLOSED_BY_PEER;
+        var detail = "";
+        for (var each = failure; each != null; each = each.getCause()) {
+            if (each instanceof PeerCertificateVerifier.RejectedCertificateException rejected) {
+                refusals.record(rejected.refusal(), peer, String.valueOf(rejected.getMessage()));
+                audit.record(
+                        new AuditEvent(
+                                AuditEvent.Type.LOGIN_FAILED,
+                                "",
+                                peer.getAddress().getHostAddress(),
+                                listener == Listener.CLIENT ? "tls" : listener.label(),
+                                "certificate",
+                                rejected.refusal().description() + ": " + rejected.getMessage()));
+                return;
+            }
+            if (each instanceof NotSslRecordException) {
+                // Its message is a dump of the peer's bytes, which may contain a password.
+                cause = RefusalCause.HANDSHAKE_FAILED;
+            } else if (detail.isEmpty()
+                    && (each instanceof SSLException || !(each instanceof IOException))
+                    && !(each instanceof DecoderException)) {
+                detail = String.valueOf(each.getMessage());
+                cause = causeOf(detail);
+            }
+        }
+        refusals.record(cause, peer, detail);
+    }
+
+    /// Classifies by the message, because the JDK has no exception types for these cases.
+    private static RefusalCause causeOf(String message) {
+        if (message.contains("Received fatal alert")) {
+            return RefusalCause.REJECTED_BY_PEER;
+        }
+        if (message.contains("Empty client certificate chain")) {
+            return RefusalCause.CERTIFICATE_MISSING;
+        }
+        if (message.contains("Unsupported or unrecognized SSL message")
+                || message.contains("plaintext connection?")) {
+            return RefusalCause.PLAINTEXT;
+        }
+        return RefusalCause.HANDSHAKE_FAILED;
+    }
+}
