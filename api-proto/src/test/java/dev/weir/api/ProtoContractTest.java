@@ -19,6 +19,7 @@ import dev.weir.api.v1.Group;
 import dev.weir.api.v1.Metadata;
 import dev.weir.api.v1.Produce;
 import dev.weir.api.v1.ReassignmentOuterClass;
+import dev.weir.api.v1.Security;
 
 import org.junit.jupiter.api.Test;
 
@@ -55,7 +56,8 @@ class ProtoContractTest {
                     Group.getDescriptor(),
                     Explain.getDescriptor(),
                     ClusterStatus.getDescriptor(),
-                    ReassignmentOuterClass.getDescriptor());
+                    ReassignmentOuterClass.getDescriptor(),
+                    Security.getDescriptor());
 
     private static final List<FileDescriptor> INTERNAL_FILES =
             List.of(ReplicationProto.getDescriptor());

@@ -28,6 +28,7 @@ import dev.weir.broker.grpc.admin.ExplainGrpcHandler;
 import dev.weir.broker.grpc.admin.InternalAdminGrpcHandler;
 import dev.weir.broker.grpc.admin.MetadataGrpcHandler;
 import dev.weir.broker.grpc.admin.ReassignmentGrpcHandler;
+import dev.weir.broker.grpc.admin.SecurityGrpcHandler;
 import dev.weir.broker.grpc.fetch.FetchGrpcHandler;
 import dev.weir.broker.grpc.group.ConsumeStreamFactory;
 import dev.weir.broker.grpc.group.GroupGrpcHandler;
@@ -396,6 +397,7 @@ public final class ServiceWiring implements AutoCloseable {
                 new AdminGrpcHandler(
                                 calls, metadataReads, adminServices, deletions, salvage, storage)
                         .bindService());
+        services.add(SecurityGrpcHandler.bind(adminServices, calls));
         internalServices.addAll(
                 new InternalAdminGrpcHandler(
                                 status, reassignments, storage, salvage, calls("status"), calls)

@@ -44,7 +44,8 @@ final class ProtoCommand implements Callable<Integer> {
                     "weir/v1/group.proto",
                     "weir/v1/metadata.proto",
                     "weir/v1/produce.proto",
-                    "weir/v1/reassignment.proto");
+                    "weir/v1/reassignment.proto",
+                    "weir/v1/security.proto");
 
     @Parameters(
             paramLabel = "DIR",

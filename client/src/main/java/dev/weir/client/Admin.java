@@ -242,6 +242,11 @@ public final class Admin {
         return new ReassignmentAdmin(rpc);
     }
 
+    /// Returns the operations on users, ACLs and quotas.
+    public SecurityAdmin security() {
+        return new SecurityAdmin(rpc);
+    }
+
     /// Returns the effective configuration of a resource, with the source of each value.
     public List<ConfigValue> describeConfigs(ConfigResource scope) {
         var request =

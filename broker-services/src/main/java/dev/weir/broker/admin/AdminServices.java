@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin;
 
+import dev.weir.broker.config.Listener;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.metadata.MetadataSource;
@@ -14,12 +15,18 @@ import dev.weir.broker.security.AccessControl;
 /// @param cluster elects leaders and unregisters brokers
 /// @param voters changes the voters of the metadata quorum
 /// @param records deletes records
+/// @param users manages passwords
+/// @param acls manages ACLs
+/// @param quotas manages client quotas
 public record AdminServices(
         TopicAdminService topics,
         ConfigAdminService configs,
         ClusterAdminService cluster,
         VoterChangeService voters,
-        DeleteRecordsService records) {
+        DeleteRecordsService records,
+        UserService users,
+        AclService acls,
+        QuotaService quotas) {
 
     /// Creates the services.
     ///
@@ -34,12 +41,16 @@ public record AdminServices(
             EffectiveConfigs configs,
             OffsetLookupService leaderOffsets) {
         var submitter = new CommandSubmitter(metadata, appliedOffset);
+        var security = new SecurityCommandSubmitter(submitter);
         return new AdminServices(
                 new TopicAdminService(metadata, access, limits, configs, submitter),
                 new ConfigAdminService(metadata, access, configs, submitter),
                 new ClusterAdminService(metadata, access, submitter),
                 new VoterChangeService(metadata, access, submitter),
                 new DeleteRecordsService(
-                        metadata, access, limits, configs, leaderOffsets, submitter));
+                        metadata, access, limits, configs, leaderOffsets, submitter),
+                new UserService(access, security, !configs.config().isOpen(Listener.CLIENT)),
+                new AclService(access, security),
+                new QuotaService(access, security));
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.security;
 
+import java.util.Collections;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -37,7 +38,7 @@ public final class SecurityValidator {
 
     /// Checks a change of verifiers, except against the user's current state.
     public static Optional<String> userChange(UserChange change) {
-        if (change.remove().stream().anyMatch(change.set()::containsKey)) {
+        if (!Collections.disjoint(change.remove(), change.set().keySet())) {
             return Optional.of("a credential cannot be set and deleted in the same request");
         }
         // A removal needs no valid name: it only has to match an existing one.

@@ -17,6 +17,7 @@ import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.ReassignmentServiceGrpc;
+import dev.weir.api.v1.SecurityServiceGrpc;
 import dev.weir.broker.net.TopicRefs;
 
 import io.grpc.MethodDescriptor;
@@ -42,6 +43,7 @@ record GrpcRows(SecretTopicCluster cluster) {
                         metadata(),
                         produce(),
                         reassignment(),
+                        security(),
                         internal())
                 .flatMap(List::stream)
                 .toList();
@@ -233,6 +235,29 @@ record GrpcRows(SecretTopicCluster cluster) {
                         ReassignmentServiceGrpc.getCancelReassignmentsMethod(),
                         "partitions { topic {ref} }"),
                 request(ReassignmentServiceGrpc.getCancelReassignmentsMethod(), "all: true"));
+    }
+
+    private List<Row> security() {
+        return rows(
+                request(SecurityServiceGrpc.getWhoAmIMethod(), ""),
+                request(SecurityServiceGrpc.getCreateUserMethod(), "name: 'carol' password: 'one'"),
+                request(
+                        SecurityServiceGrpc.getSetPasswordMethod(),
+                        "name: 'carol' password: 'two'"),
+                request(SecurityServiceGrpc.getListUsersMethod(), ""),
+                request(SecurityServiceGrpc.getDeleteUserMethod(), "name: 'carol'"),
+                request(
+                        SecurityServiceGrpc.getCreateAclsMethod(),
+                        "acls { resource_type: ACL_RESOURCE_TYPE_CLUSTER principal: 'User:carol'"
+                            + " operation: ACL_OPERATION_ALL permission: ACL_PERMISSION_DENY }"),
+                request(SecurityServiceGrpc.getListAclsMethod(), ""),
+                request(
+                        SecurityServiceGrpc.getDeleteAclsMethod(),
+                        "filters { principal: 'User:carol' }"),
+                request(
+                        SecurityServiceGrpc.getAlterQuotasMethod(),
+                        "changes { entity { user_name: 'carol' } remove: 'producer_byte_rate' }"),
+                request(SecurityServiceGrpc.getListQuotasMethod(), ""));
     }
 
     private static List<Row> internal() {

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc.admin;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/// One page of a sorted list. The page token is the key of the last item, so a list that changes
+/// between two pages neither repeats nor skips the items that stay.
+///
+/// @param nextToken empty on the last page
+record ListPage<T>(List<T> items, String nextToken) {
+    /// The default and maximum number of items on a page.
+    static final int MAX_ITEMS = 1_000;
+
+    /// Returns the page at the start of `remaining`.
+    ///
+    /// @param requestedSize the request's `page_size`
+    /// @param key returns the message that identifies an item's position in the list
+    static <T> ListPage<T> of(
+            Stream<T> remaining, int requestedSize, Function<T, MessageLite> key) {
+        if (requestedSize < 0) {
+            throw new ApiException(ApiError.badField("page_size", "must not be negative"));
+        }
+        int size = requestedSize == 0 ? MAX_ITEMS : Math.min(requestedSize, MAX_ITEMS);
+        var items = remaining.limit(size + 1L).toList();
+        return items.size() <= size
+                ? new ListPage<>(items, "")
+                : new ListPage<>(
+                        items.subList(0, size),
+                        Base64.getUrlEncoder()
+                                .encodeToString(key.apply(items.get(size - 1)).toByteArray()));
+    }
+
+    /// Returns the key in a request's `page_token`, or empty for the first page.
+    static <K> Optional<K> keyOf(String token, Parser<K> parser) {
+        try {
+            return token.isEmpty()
+                    ? Optional.empty()
+                    : Optional.of(parser.parseFrom(Base64.getUrlDecoder().decode(token)));
+        } catch (IllegalArgumentException | InvalidProtocolBufferException e) {
+            throw new ApiException(
+                    ApiError.badField(
+                            "page_token", "must be the next_page_token of the previous page"));
+        }
+    }
+}

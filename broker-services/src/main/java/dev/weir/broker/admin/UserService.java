@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.admin;
+
+import dev.weir.broker.admin.SecurityCommandSubmitter.ItemType;
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.security.AccessControl;
+import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.metadata.config.Secret;
+import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
+import dev.weir.metadata.security.Acl;
+import dev.weir.metadata.security.ScramAlgorithm;
+import dev.weir.metadata.security.ScramVerifier;
+import dev.weir.metadata.security.SecurityValidator;
+import dev.weir.metadata.security.UserChange;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+
+/// Manages the users that log in with a password. Changes require `ALTER` on the cluster and lists
+/// `DESCRIBE`, as in Kafka. A change completes when this node has applied it. Thread-safe.
+///
+/// A password is converted to verifiers here and goes no further. No method returns a verifier.
+/// Every method throws [ApiException] if it rejects the whole request.
+public final class UserService {
+    /// The length of the longest password, in UTF-16 code units.
+    public static final int MAX_PASSWORD_LENGTH = 1_024;
+
+    private static final ItemType<UserChange> CHANGES =
+            new ItemType<>(SecurityValidator::userChange, (_, _) -> 0, SecurityCommand.MAX_ITEMS);
+
+    private final AccessControl access;
+    private final SecurityCommandSubmitter commands;
+    private final boolean isEnforced;
+
+    /// A user and the iteration count of each of its verifiers.
+    public record UserInfo(String name, SortedMap<ScramAlgorithm, Integer> iterations) {}
+
+    /// The result of deleting a user.
+    ///
+    /// @param remainingAcls the number of ACLs that still name the user
+    public record Deleted(int remainingAcls, long metadataOffset) {}
+
+    /// The identity of a caller.
+    ///
+    /// @param isSuperUser whether ACLs do not apply to the caller
+    /// @param isEnforced whether this node refuses clients without credentials
+    public record Identity(
+            String name, boolean isAuthenticated, boolean isSuperUser, boolean isEnforced) {}
+
+    /// @param isEnforced whether this node refuses clients without credentials
+    UserService(AccessControl access, SecurityCommandSubmitter commands, boolean isEnforced) {
+        this.access = access;
+        this.commands = commands;
+        this.isEnforced = isEnforced;
+    }
+
+    /// Returns the verifier for a password that the client has salted, as Kafka's clients do
+    /// (KIP-554). [#alter] validates the salt and the iteration count.
+    ///
+    /// @return empty if `saltedPassword` does not have the size of the algorithm's hash
+    public static Optional<ScramVerifier> verifierOf(
+            ScramAlgorithm algorithm, byte[] salt, int iterations, byte[] saltedPassword) {
+        return saltedPassword.length == algorithm.keyBytes()
+                ? Optional.of(
+                        ScramVerifiers.ofSaltedPassword(
+                                algorithm, salt, iterations, saltedPassword))
+                : Optional.empty();
+    }
+
+    /// Returns the caller's identity. Requires no permission.
+    public Identity identify(RequestContext caller) {
+        var principal = caller.principal();
+        return new Identity(
+                principal.name(),
+                !principal.equals(Principal.ANONYMOUS),
+                !(principal instanceof Principal.User),
+                isEnforced);
+    }
+
+    /// Creates a user with verifiers for all mechanisms, and returns the metadata offset. Fails
+    /// with `USER_EXISTS`. Computes for milliseconds, so it must not be called on an event loop.
+    public CompletionStage<Long> create(
+            String name, Secret<String> password, RequestContext caller) {
+        return storePassword(name, password, UserChange.Kind.CREATE, caller);
+    }
+
+    /// Like [#create], for an existing user. Fails with `UNKNOWN_USER`.
+    public CompletionStage<Long> setPassword(
+            String name, Secret<String> password, RequestContext caller) {
+        return storePassword(name, password, UserChange.Kind.REPLACE, caller);
+    }
+
+    /// Deletes all verifiers of a user, but not its ACLs and quotas. Fails with `UNKNOWN_USER`.
+    public CompletionStage<Deleted> delete(String name, RequestContext caller) {
+        var outcomes = alter(List.of(UserChange.deletion(name)), caller);
+        var principal = Acl.USER_PREFIX + name;
+        long remaining =
+                commands.image().security().acls().stream()
+                        .filter(acl -> acl.principal().equals(principal))
+                        .count();
+        return outcomes.thenApply(done -> new Deleted((int) remaining, done.requireSuccess()));
+    }
+
+    /// Applies each change atomically, in order. A change fails with `INVALID_REQUEST`,
+    /// `USER_EXISTS`, or `UNKNOWN_USER`, which includes the removal of a verifier that does not
+    /// exist.
+    public CompletionStage<ItemOutcomes> alter(List<UserChange> changes, RequestContext caller) {
+        access.requireCluster(caller, Operation.ALTER);
+        return commands.submitAll(changes, CHANGES, SecurityCommand.AlterUsers::new, caller);
+    }
+
+    /// Returns the users, sorted by name.
+    ///
+    /// @param after the name after which the list begins; empty for all users
+    public Stream<UserInfo> list(String after, RequestContext caller) {
+        access.requireCluster(caller, Operation.DESCRIBE);
+        return commands.image().security().credentials().tailMap(after, false).entrySet().stream()
+                .map(entry -> info(entry.getKey(), entry.getValue()));
+    }
+
+    /// Returns the named users, in order. An unknown user has no iteration counts.
+    public List<UserInfo> describe(List<String> names, RequestContext caller) {
+        access.requireCluster(caller, Operation.DESCRIBE);
+        var security = commands.image().security();
+        return names.stream().map(name -> info(name, security.credentialsOf(name))).toList();
+    }
+
+    private CompletionStage<Long> storePassword(
+            String name, Secret<String> password, UserChange.Kind kind, RequestContext caller) {
+        access.requireCluster(caller, Operation.ALTER);
+        var text = password.reveal();
+        if (text.isEmpty()
+                || text.length() > MAX_PASSWORD_LENGTH
+                || text.chars().anyMatch(Character::isISOControl)) {
+            throw new ApiException(
+                    ApiError.badField(
+                            "password",
+                            "must have 1 to "
+                                    + MAX_PASSWORD_LENGTH
+                                    + " characters, and no control characters such as a line"
+                                    + " break"));
+        }
+        var verifiers = new TreeMap<ScramAlgorithm, ScramVerifier>();
+        for (var algorithm : ScramAlgorithm.values()) {
+            verifiers.put(algorithm, ScramVerifiers.ofPassword(algorithm, text));
+        }
+        return alter(List.of(new UserChange(name, kind, verifiers, new TreeSet<>())), caller)
+                .thenApply(ItemOutcomes::requireSuccess);
+    }
+
+    private static UserInfo info(String name, Map<ScramAlgorithm, ScramVerifier> verifiers) {
+        var iterations = new TreeMap<ScramAlgorithm, Integer>();
+        verifiers.forEach(
+                (algorithm, verifier) -> iterations.put(algorithm, verifier.iterations()));
+        return new UserInfo(name, iterations);
+    }
+}
