@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.differential;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.security.core.AclEvaluator;
@@ -41,6 +42,7 @@ import java.util.stream.Stream;
 
 /// Compares the decisions of [AclEvaluator] with those of Kafka's `StandardAuthorizer`, for random
 /// ACLs whose names overlap.
+@Tag("long")
 class AclOracleTest {
     private static final List<String> USERS = List.of("a", "ab", "b");
     private static final List<String> HOSTS =

@@ -8,11 +8,11 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /// Formats API names as in Kafka's documentation, for example `ListOffsets` for `LIST_OFFSETS`.
-final class KafkaApiNames {
+public final class KafkaApiNames {
 
     private KafkaApiNames() {}
 
-    static String of(KafkaApi api) {
+    public static String of(KafkaApi api) {
         return Arrays.stream(api.name().split("_", -1))
                 .map(word -> word.charAt(0) + word.substring(1).toLowerCase(Locale.ROOT))
                 .collect(Collectors.joining());

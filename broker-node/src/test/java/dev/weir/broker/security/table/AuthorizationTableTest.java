@@ -1,6 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security.table;
 
+import dev.weir.broker.GeneratedDocChecker;
+import java.io.IOException;
+import dev.weir.broker.security.table.Requirement.Permission;
+import org.apache.kafka.common.protocol.Errors;
+import java.util.Locale;
+import dev.weir.metadata.security.AclPermission;
+import dev.weir.metadata.security.Acl;
 import static dev.weir.broker.security.table.SecretTopicCluster.ADMIN;
 import static dev.weir.broker.security.table.SecretTopicCluster.OPEN;
 import static dev.weir.broker.security.table.SecretTopicCluster.SECRET;
@@ -56,9 +63,12 @@ import java.util.stream.Stream;
 ///
 /// Control requests, for a permitted topic or by an administrator, show that a row is not rejected
 /// for some other reason.
+///
+/// It also checks the [Requirements] of each API with ACLs, at the same three nodes.
 class AuthorizationTableTest {
 
     private static final List<Integer> NODES = List.of(1, 2, 3);
+    private static final String ANY_DENIAL = "ACL_DENIED|errorCode=(29|30|31|53)\\b";
 
     @TempDir private static Path directory;
     private static SecretTopicCluster cluster;
@@ -104,6 +114,112 @@ class AuthorizationTableTest {
                 .extracting(Row::api)
                 .as("the APIs in GrpcRows and KafkaRows")
                 .hasSameElementsAs(apis);
+    }
+
+    @Test
+    void everyPublicApiHasARequirementAndIsDocumented() throws IOException {
+        assertThat(Requirements.all())
+                .extracting(Requirement::api)
+                .hasSameElementsAs(rows.stream().filter(row -> !row.is(Trait.INTERNAL)).map(Row::api).toList());
+        GeneratedDocChecker.check("reference/permissions.md", PermissionsPage.of(Requirements.all()));
+    }
+
+    @TestFactory
+    Stream<DynamicTest> requiredPermissionsAreSufficientAndNecessary() {
+        return Requirements.all().stream()
+                .map(each -> dynamicTest(each.api() + " " + each.variant(), () -> check(each)));
+    }
+
+    private static void check(Requirement requirement) {
+        var row =
+                rows.stream()
+                        .filter(each -> each.api().equals(requirement.api()))
+                        .filter(each -> describe(each).contains(requirement.selector()))
+                        .findFirst()
+                        .orElseThrow();
+        cluster.joinActiveGroup();
+        try {
+            for (int nodeId : NODES) {
+                checkSufficient(requirement, row, nodeId);
+                requirement.needs().forEach(need -> checkNecessary(need, row, nodeId));
+            }
+        } finally {
+            cluster.userAcls = SecretTopicCluster.secretDenied();
+        }
+    }
+
+    private static void checkSufficient(Requirement requirement, Row row, int nodeId) {
+        int alternatives = requirement.needs().stream().mapToInt(List::size).max().orElse(1);
+        for (int i = 0; i < alternatives; i++) {
+            var acls = new TreeSet<Acl>();
+            for (var need : requirement.needs()) {
+                acls.add(need.get(i % need.size()).toAcl(AclPermission.ALLOW));
+            }
+            cluster.userAcls = acls;
+
+            assertThat(USERS.get(nodeId).send(row, permittedSubject(row)).text())
+                    .as("the response of node %d with %s", nodeId, acls)
+                    .doesNotContainPattern(ANY_DENIAL);
+        }
+    }
+
+    private static void checkNecessary(List<Permission> need, Row row, int nodeId) {
+        var acls = SecretTopicCluster.everythingAllowed();
+        need.forEach(each -> acls.add(each.toAcl(AclPermission.DENY)));
+        cluster.userAcls = acls;
+        var type = need.getFirst().type().name();
+
+        var response = USERS.get(nodeId).send(row, open(cluster.newGroup())).text();
+
+        // Only the leader and the gateway serve a Kafka request that must reach the coordinator.
+        if (nodeId == 2 && response.contains("errorCode=" + Errors.NOT_COORDINATOR.code())) {
+            return;
+        }
+        assertThat(response)
+                .as("the response of node %d without %s", nodeId, need)
+                .containsPattern(
+                        row.isGrpc()
+                                ? "denied_resource\"\\s+value: \"" + type.toLowerCase(Locale.ROOT)
+                                : "errorCode=" + Errors.valueOf(type + "_AUTHORIZATION_FAILED").code());
+    }
+
+    @Test
+    void denialIsCountedOnceWhereverTheRequestArrives() {
+        for (var api : List.of("weir.v1.ProduceService/Append", "weir.v1.GroupService/DescribeGroup",
+                "weir.v1.GroupService/Consume", "PRODUCE", "FETCH", "LIST_OFFSETS", "HEARTBEAT")) {
+            var row = rows.stream().filter(each -> each.api().equals(api)).findFirst().orElseThrow();
+            for (int nodeId : NODES) {
+                var subject = open(cluster.newGroup());
+                cluster.userAcls = new TreeSet<>();
+                long before = denials();
+                var response = USERS.get(nodeId).send(row, subject);
+                cluster.userAcls = SecretTopicCluster.secretDenied();
+
+                assertThat(response.text()).containsPattern(ANY_DENIAL);
+                assertThat(denials() - before).as("%s at node %d", api, nodeId).isOne();
+            }
+        }
+    }
+
+    @Test
+    void omittingEntriesFromAListIsNotADenial() {
+        long before = denials();
+
+        for (var row : rows) {
+            if (row.is(Trait.LISTS_TOPICS)) {
+                var _ = USERS.get(3).send(row, open(cluster.newGroup()));
+            }
+        }
+
+        assertThat(denials()).isEqualTo(before);
+    }
+
+    private static long denials() {
+        return NODES.stream()
+                .flatMap(id -> cluster.nodes.node(id).scrapeMetrics().lines())
+                .filter(line -> line.startsWith("weir_acl_denials_total"))
+                .mapToLong(line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+                .sum();
     }
 
     @Test

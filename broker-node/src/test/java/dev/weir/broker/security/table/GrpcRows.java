@@ -75,7 +75,11 @@ record GrpcRows(SecretTopicCluster cluster) {
                         AdminServiceGrpc.getAlterConfigsMethod(),
                         "scope { cluster: true } set { key: 'retention.ms' value: '1' }"
                                 + " validate_only: true"),
-                request(AdminServiceGrpc.getDeleteOrphanedPartitionsMethod(), "node_id: 1"),
+                request(AdminServiceGrpc.getDescribeConfigsMethod(), "scope { group: '{idle}' }"),
+request(AdminServiceGrpc.getDescribeConfigsMethod(), "scope { cluster: true }"),
+request(AdminServiceGrpc.getAlterConfigsMethod(), "scope { group: '{idle}' } remove: 'consumer.session.timeout.ms' validate_only: true"),
+request(AdminServiceGrpc.getDeleteOrphanedPartitionsMethod(), "node_id: 1"),
+request(AdminServiceGrpc.getDeleteOrphanedPartitionsMethod(), "node_id: 1 allow_deletion: true"),
                 request(
                         AdminServiceGrpc.getAlterVotersMethod(),
                         "node_ids: [1, 2, 3] validate_only: true"),

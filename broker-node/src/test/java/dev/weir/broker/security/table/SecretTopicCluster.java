@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security.table;
 
+import dev.weir.broker.security.TestAcls;
+import dev.weir.broker.security.AclAuthorizer;
+import java.util.TreeSet;
+import dev.weir.metadata.security.Acl;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -100,6 +104,9 @@ final class SecretTopicCluster implements AutoCloseable {
     /// The metadata offset after the set-up.
     final long metadataOffset;
 
+    /// The ACLs of the restricted user, which all nodes apply at once.
+    volatile TreeSet<Acl> userAcls = secretDenied();
+
     private final RawKafkaClient kafka;
     private int nameCount;
 
@@ -131,11 +138,24 @@ final class SecretTopicCluster implements AutoCloseable {
                         .getMetadataOffset();
     }
 
+    static TreeSet<Acl> everythingAllowed() {
+        return TestAcls.acls("anna ALLOW ALL CLUSTER", "anna ALLOW ALL TOPIC *", "anna ALLOW ALL GROUP *",
+                "anna ALLOW ALL TRANSACTIONAL_ID *", "anna ALLOW ALL USER *");
+    }
+
+    /// `CREATE` on the cluster would allow creating any topic, and so reveal its existence.
+    static TreeSet<Acl> secretDenied() {
+        var acls = everythingAllowed();
+        acls.addAll(TestAcls.acls("anna DENY ALL TOPIC secret*", "anna DENY CREATE CLUSTER"));
+        return acls;
+    }
+
     private static Principal authenticate(SocketAddress remote) {
         return ((InetSocketAddress) remote).getAddress().equals(USER_HOST) ? USER : ADMIN;
     }
 
     private Authorizer authorizer(int nodeId) {
+ var byAcls = new AclAuthorizer(() -> userAcls, false, Runnable::run);
         return (caller, action) -> {
             var principal = caller.principal();
             sightings.add(
@@ -145,12 +165,7 @@ final class SecretTopicCluster implements AutoCloseable {
                             caller.host(),
                             caller.protocol(),
                             caller.isForwarded()));
-            // CREATE on the cluster would allow creating any topic, and so reveal its existence.
-            boolean isDenied =
-                    action.resource() instanceof Authorizer.Resource.Topic(var name)
-                            ? name.startsWith(SECRET_TEXT)
-                            : action.operation() == Authorizer.Operation.CREATE;
-            return principal.equals(ADMIN) || !isDenied;
+            return principal.equals(ADMIN) || byAcls.allows(caller, action);
         };
     }
 
