@@ -23,7 +23,6 @@ import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicCollection;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ElectionNotNeededException;
@@ -32,7 +31,6 @@ import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.errors.PolicyViolationException;
-import org.apache.kafka.common.errors.SecurityDisabledException;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.quota.ClientQuotaFilter;
@@ -343,8 +341,6 @@ class KafkaTopicsTest {
     void unsupportedFeaturesReturnStandardKafkaResults() throws Exception {
         assertThat(admin.listTransactions().all().get()).isEmpty();
         assertThat(admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get()).isEmpty();
-        assertThatThrownBy(() -> admin.describeAcls(AclBindingFilter.ANY).values().get())
-                .hasCauseInstanceOf(SecurityDisabledException.class);
     }
 
     private static LogDirDescription onlyDirectory(int node) throws Exception {

@@ -17,7 +17,6 @@ import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
-import org.apache.kafka.common.message.DescribeAclsRequestData;
 import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
@@ -52,6 +51,8 @@ public record AdminHandlerRegistrar(
         registerConfigHandlers(handlers);
         registerClusterHandlers(handlers);
         registerReassignmentHandlers(handlers);
+        new AclHandlers(adminServices.acls()).register(handlers);
+        new ScramCredentialHandlers(adminServices.users()).register(handlers);
         registerUnsupportedHandlers(handlers);
     }
 
@@ -165,10 +166,6 @@ public record AdminHandlerRegistrar(
                 .register(
                         KafkaApi.ALTER_CLIENT_QUOTAS,
                         AlterClientQuotasRequestData::new,
-                        UnsupportedFeatureHandlers::handleQuotas)
-                .register(
-                        KafkaApi.DESCRIBE_ACLS,
-                        DescribeAclsRequestData::new,
-                        UnsupportedFeatureHandlers::describeAcls);
+                        UnsupportedFeatureHandlers::handleQuotas);
     }
 }

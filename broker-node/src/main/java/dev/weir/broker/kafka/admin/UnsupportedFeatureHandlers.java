@@ -5,8 +5,6 @@ import dev.weir.broker.kafka.KafkaCall;
 
 import org.apache.kafka.common.message.AlterClientQuotasRequestData;
 import org.apache.kafka.common.message.AlterClientQuotasResponseData;
-import org.apache.kafka.common.message.DescribeAclsRequestData;
-import org.apache.kafka.common.message.DescribeAclsResponseData;
 import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
 import org.apache.kafka.common.message.DescribeClientQuotasResponseData;
 import org.apache.kafka.common.message.DescribeTransactionsRequestData;
@@ -79,13 +77,5 @@ final class UnsupportedFeatureHandlers {
             response.entries().add(result);
         }
         call.respond(response);
-    }
-
-    static void describeAcls(DescribeAclsRequestData request, KafkaCall call) {
-        call.respond(
-                new DescribeAclsResponseData()
-                        .setErrorCode(Errors.SECURITY_DISABLED.code())
-                        .setErrorMessage(
-                                "No Authorizer is configured; all operations are allowed"));
     }
 }

@@ -1,13 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security.table;
 
-import dev.weir.broker.GeneratedDocChecker;
-import java.io.IOException;
-import dev.weir.broker.security.table.Requirement.Permission;
-import org.apache.kafka.common.protocol.Errors;
-import java.util.Locale;
-import dev.weir.metadata.security.AclPermission;
-import dev.weir.metadata.security.Acl;
 import static dev.weir.broker.security.table.SecretTopicCluster.ADMIN;
 import static dev.weir.broker.security.table.SecretTopicCluster.OPEN;
 import static dev.weir.broker.security.table.SecretTopicCluster.SECRET;
@@ -19,18 +12,23 @@ import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import com.google.protobuf.TextFormat;
 
+import dev.weir.broker.GeneratedDocChecker;
 import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.net.ContextHeader;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.table.Requirement.Permission;
 import dev.weir.broker.security.table.Row.Subject;
 import dev.weir.broker.security.table.Row.Trait;
 import dev.weir.broker.security.table.SecretTopicCluster.Sighting;
 import dev.weir.broker.security.table.TableClient.Response;
 import dev.weir.kafka.KafkaApi;
+import dev.weir.metadata.security.Acl;
+import dev.weir.metadata.security.AclPermission;
 
 import io.grpc.Metadata;
 
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
@@ -38,11 +36,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -120,8 +120,13 @@ class AuthorizationTableTest {
     void everyPublicApiHasARequirementAndIsDocumented() throws IOException {
         assertThat(Requirements.all())
                 .extracting(Requirement::api)
-                .hasSameElementsAs(rows.stream().filter(row -> !row.is(Trait.INTERNAL)).map(Row::api).toList());
-        GeneratedDocChecker.check("reference/permissions.md", PermissionsPage.of(Requirements.all()));
+                .hasSameElementsAs(
+                        rows.stream()
+                                .filter(row -> !row.is(Trait.INTERNAL))
+                                .map(Row::api)
+                                .toList());
+        GeneratedDocChecker.check(
+                "reference/permissions.md", PermissionsPage.of(Requirements.all()));
     }
 
     @TestFactory
@@ -180,14 +185,23 @@ class AuthorizationTableTest {
                 .containsPattern(
                         row.isGrpc()
                                 ? "denied_resource\"\\s+value: \"" + type.toLowerCase(Locale.ROOT)
-                                : "errorCode=" + Errors.valueOf(type + "_AUTHORIZATION_FAILED").code());
+                                : "errorCode="
+                                        + Errors.valueOf(type + "_AUTHORIZATION_FAILED").code());
     }
 
     @Test
     void denialIsCountedOnceWhereverTheRequestArrives() {
-        for (var api : List.of("weir.v1.ProduceService/Append", "weir.v1.GroupService/DescribeGroup",
-                "weir.v1.GroupService/Consume", "PRODUCE", "FETCH", "LIST_OFFSETS", "HEARTBEAT")) {
-            var row = rows.stream().filter(each -> each.api().equals(api)).findFirst().orElseThrow();
+        for (var api :
+                List.of(
+                        "weir.v1.ProduceService/Append",
+                        "weir.v1.GroupService/DescribeGroup",
+                        "weir.v1.GroupService/Consume",
+                        "PRODUCE",
+                        "FETCH",
+                        "LIST_OFFSETS",
+                        "HEARTBEAT")) {
+            var row =
+                    rows.stream().filter(each -> each.api().equals(api)).findFirst().orElseThrow();
             for (int nodeId : NODES) {
                 var subject = open(cluster.newGroup());
                 cluster.userAcls = new TreeSet<>();
@@ -351,14 +365,15 @@ class AuthorizationTableTest {
                 KafkaUuids.toKafka(id).toString());
     }
 
-    /// Returns a response without the values that it may repeat from the request.
+    /// Returns a response without the values that it may repeat from the request, and without the
+    /// free disk space.
     private static String normalize(Response response, Subject subject) {
         var text =
                 response.text().replace(subject.topic(), "TOPIC").replace(subject.group(), "GROUP");
         for (var id : idTexts(subject.topicId())) {
             text = text.replace(id, "ID");
         }
-        return text;
+        return text.replaceAll("usableBytes=\\d+", "");
     }
 
     private static String abbreviate(String text) {

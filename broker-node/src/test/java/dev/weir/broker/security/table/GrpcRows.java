@@ -33,6 +33,9 @@ import java.util.stream.Stream;
 /// stream. A request with `{ref}` stands for two rows, which refer to the topic by name and by id.
 record GrpcRows(SecretTopicCluster cluster) {
 
+    private static final String UNKNOWN_VOTER =
+            "node_id: 99 directory_id: '00000000-0000-0000-0000-000000000001'";
+
     List<Row> all() {
         return Stream.of(
                         admin(),
@@ -76,16 +79,21 @@ record GrpcRows(SecretTopicCluster cluster) {
                         "scope { cluster: true } set { key: 'retention.ms' value: '1' }"
                                 + " validate_only: true"),
                 request(AdminServiceGrpc.getDescribeConfigsMethod(), "scope { group: '{idle}' }"),
-request(AdminServiceGrpc.getDescribeConfigsMethod(), "scope { cluster: true }"),
-request(AdminServiceGrpc.getAlterConfigsMethod(), "scope { group: '{idle}' } remove: 'consumer.session.timeout.ms' validate_only: true"),
-request(AdminServiceGrpc.getDeleteOrphanedPartitionsMethod(), "node_id: 1"),
-request(AdminServiceGrpc.getDeleteOrphanedPartitionsMethod(), "node_id: 1 allow_deletion: true"),
+                request(AdminServiceGrpc.getDescribeConfigsMethod(), "scope { cluster: true }"),
+                request(
+                        AdminServiceGrpc.getAlterConfigsMethod(),
+                        "scope { group: '{idle}' } remove: 'consumer.session.timeout.ms'"
+                            + " validate_only: true"),
+                request(AdminServiceGrpc.getDeleteOrphanedPartitionsMethod(), "node_id: 1"),
+                request(
+                        AdminServiceGrpc.getDeleteOrphanedPartitionsMethod(),
+                        "node_id: 1 allow_deletion: true"),
                 request(
                         AdminServiceGrpc.getAlterVotersMethod(),
                         "node_ids: [1, 2, 3] validate_only: true"),
                 request(AdminServiceGrpc.getReplaceVoterMethod(), "node_id: 3 validate_only: true"),
-                request(AdminServiceGrpc.getAddVoterMethod(), "node_id: 99"),
-                request(AdminServiceGrpc.getRemoveVoterMethod(), "node_id: 99"),
+                request(AdminServiceGrpc.getAddVoterMethod(), UNKNOWN_VOTER),
+                request(AdminServiceGrpc.getRemoveVoterMethod(), UNKNOWN_VOTER),
                 request(
                         AdminServiceGrpc.getElectLeadersMethod(),
                         "partitions { topic {ref} } type: ELECTION_TYPE_PREFERRED"),

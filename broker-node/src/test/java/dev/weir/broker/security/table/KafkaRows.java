@@ -16,13 +16,16 @@ import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData.ReassignablePartition;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData.ReassignableTopic;
+import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.CreateAclsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.DeleteAclsRequestData;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsPartition;
@@ -41,6 +44,7 @@ import org.apache.kafka.common.message.DescribeProducersRequestData;
 import org.apache.kafka.common.message.DescribeQuorumRequestData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
 import org.apache.kafka.common.message.DescribeTransactionsRequestData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.ElectLeadersRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
@@ -91,7 +95,7 @@ record KafkaRows(SecretTopicCluster cluster) {
     private static final int TIMEOUT_MS = 20_000;
 
     List<Row> all() {
-        return Stream.of(records(), metadata(), admin(), offsets(), groups())
+        return Stream.of(records(), metadata(), admin(), offsets(), groups(), security())
                 .flatMap(List::stream)
                 .toList();
     }
@@ -421,6 +425,45 @@ record KafkaRows(SecretTopicCluster cluster) {
                                 new DescribeTransactionsRequestData()
                                         .setTransactionalIds(List.of("t"))),
                 row(KafkaApi.LIST_TRANSACTIONS, _ -> new ListTransactionsRequestData()));
+    }
+
+    private static List<Row> security() {
+        var creation =
+                new CreateAclsRequestData.AclCreation()
+                        .setResourceType(TOPIC)
+                        .setResourceName("t")
+                        .setResourcePatternType((byte) 3)
+                        .setPrincipal("User:dave")
+                        .setHost("*")
+                        .setOperation((byte) 3)
+                        .setPermissionType((byte) 3);
+        var filter =
+                new DeleteAclsRequestData.DeleteAclsFilter()
+                        .setResourceTypeFilter(TOPIC)
+                        .setResourceNameFilter(null)
+                        .setPrincipalFilter("User:dave")
+                        .setHostFilter(null)
+                        .setOperation((byte) 1)
+                        .setPermissionType((byte) 1);
+        var deletion =
+                new AlterUserScramCredentialsRequestData.ScramCredentialDeletion()
+                        .setName("dave")
+                        .setMechanism((byte) 1);
+        return List.of(
+                row(
+                        KafkaApi.CREATE_ACLS,
+                        _ -> new CreateAclsRequestData().setCreations(List.of(creation))),
+                row(
+                        KafkaApi.DELETE_ACLS,
+                        _ -> new DeleteAclsRequestData().setFilters(List.of(filter))),
+                row(
+                        KafkaApi.DESCRIBE_USER_SCRAM_CREDENTIALS,
+                        _ -> new DescribeUserScramCredentialsRequestData()),
+                row(
+                        KafkaApi.ALTER_USER_SCRAM_CREDENTIALS,
+                        _ ->
+                                new AlterUserScramCredentialsRequestData()
+                                        .setDeletions(List.of(deletion))));
     }
 
     private List<Row> offsets() {

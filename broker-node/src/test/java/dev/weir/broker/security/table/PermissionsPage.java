@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security.table;
+
 import dev.weir.broker.kafka.KafkaApiNames;
 import dev.weir.kafka.KafkaApi;
-import java.util.stream.Collectors;
+
 import java.util.List;
+import java.util.stream.Collectors;
 
 /// Generates `docs/reference/permissions.md`.
 final class PermissionsPage {
@@ -46,7 +48,9 @@ final class PermissionsPage {
     private static String table(List<Requirement> requirements) {
         return requirements.stream()
                 .map(each -> "| %s | %s | %s |\n".formatted(name(each), needs(each), each.note()))
-                .collect(Collectors.joining("", "| Request | Permissions | Notes |\n|---|---|---|\n", ""));
+                .collect(
+                        Collectors.joining(
+                                "", "| Request | Permissions | Notes |\n|---|---|---|\n", ""));
     }
 
     private static String name(Requirement requirement) {
@@ -54,14 +58,21 @@ final class PermissionsPage {
                 requirement.isGrpc()
                         ? requirement.api().replace("weir.v1.", "")
                         : KafkaApiNames.of(KafkaApi.valueOf(requirement.api()));
-        return "`" + name + "`" + (requirement.variant().isEmpty() ? "" : ", " + requirement.variant());
+        return "`"
+                + name
+                + "`"
+                + (requirement.variant().isEmpty() ? "" : ", " + requirement.variant());
     }
 
     private static String needs(Requirement requirement) {
         return requirement.needs().isEmpty()
                 ? "None"
                 : requirement.needs().stream()
-                        .map(need -> need.stream().map(Object::toString).collect(Collectors.joining(" or ")))
+                        .map(
+                                need ->
+                                        need.stream()
+                                                .map(Object::toString)
+                                                .collect(Collectors.joining(" or ")))
                         .collect(Collectors.joining(" and "));
     }
 }

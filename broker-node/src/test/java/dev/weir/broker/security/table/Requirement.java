@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security.table;
 
-import dev.weir.metadata.security.AclOperation;
 import dev.weir.broker.security.TestAcls;
-import java.util.List;
-import dev.weir.metadata.security.AclPermission;
-import java.util.stream.Stream;
 import dev.weir.metadata.security.Acl;
+import dev.weir.metadata.security.AclOperation;
+import dev.weir.metadata.security.AclPermission;
 import dev.weir.metadata.security.AclResourceType;
+
+import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 
 /// The permissions that one kind of request needs.
 ///
@@ -35,7 +36,11 @@ record Requirement(
         Acl toAcl(AclPermission permission) {
             return TestAcls.acl(
                     "%s %s %s %s%s"
-                            .formatted(SecretTopicCluster.USER.name(), permission, operation, type,
+                            .formatted(
+                                    SecretTopicCluster.USER.name(),
+                                    permission,
+                                    operation,
+                                    type,
                                     type == AclResourceType.CLUSTER ? "" : " *"));
         }
 

@@ -1,157 +1,235 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security.table;
+
+import dev.weir.kafka.KafkaApi;
+
 import java.util.List;
 import java.util.stream.Stream;
-import dev.weir.kafka.KafkaApi;
 
 /// The permissions that each public gRPC method and each Kafka API needs. [AuthorizationTableTest]
 /// checks them against a cluster, and writes `docs/reference/permissions.md` from them.
 final class Requirements {
-    private static final String ANY_TOPIC = "Any one topic is enough, and it need not exist (KIP-679).";
+    private static final String ANY_TOPIC =
+            "Any one topic is enough, and it need not exist (KIP-679).";
     private static final String PATTERN = "A pattern matches only topics with `DESCRIBE`.";
     private static final String VISIBLE_TOPICS = "Shows only topics with `DESCRIBE`.";
     private static final String VISIBLE_GROUPS = "Lists only groups with `DESCRIBE`.";
-    private static final String VISIBLE_METADATA = "Shows only topics with `DESCRIBE`, and configuration with `DESCRIBE_CONFIGS`.";
-    private static final String NAMED_TOPICS = "A request for all partitions needs no permission on topics.";
-    private static final String CLASSIC = "Also needs `DESCRIBE` on the topics that the response contains.";
-    private static final String CONFIG_SCOPES = "For a group, the same operation on the group; for a broker, on the cluster.";
-    private static final String UNKNOWN_TOPICS = "A topic without `DESCRIBE` is reported as unknown.";
+    private static final String VISIBLE_METADATA =
+            "Shows only topics with `DESCRIBE`, and configuration with `DESCRIBE_CONFIGS`.";
+    private static final String NAMED_TOPICS =
+            "A request for all partitions needs no permission on topics.";
+    private static final String CLASSIC =
+            "Also needs `DESCRIBE` on the topics that the response contains.";
+    private static final String CONFIG_SCOPES =
+            "For a group, the same operation on the group; for a broker, on the cluster.";
+    private static final String UNKNOWN_TOPICS =
+            "A topic without `DESCRIBE` is reported as unknown.";
     private static final String NO_TRANSACTIONS = "There are no transactions to show.";
 
     private Requirements() {}
 
     static List<Requirement> all() {
-        return Stream.of(grpcRecords(), grpcStatus(), grpcAdmin(), grpcReassignment(), kafkaRecords(), kafkaAdmin(), security()).flatMap(List::stream).toList();
+        return Stream.of(
+                        grpcRecords(),
+                        grpcStatus(),
+                        grpcAdmin(),
+                        grpcReassignment(),
+                        kafkaRecords(),
+                        kafkaAdmin(),
+                        security())
+                .flatMap(List::stream)
+                .toList();
     }
 
     private static List<Requirement> grpcRecords() {
         return List.of(
-grpc("ProduceService/Produce", "WRITE topic").note("Checked for every request on the stream."),
-grpc("ProduceService/Append", "WRITE topic"),
-grpc("ProduceService/InitProducer", "IDEMPOTENT_WRITE cluster or WRITE topic").note(ANY_TOPIC),
-grpc("FetchService/Fetch", "READ topic").note("Checked for every response on the stream."),
-grpc("FetchService/Read", "READ topic"),
-grpc("FetchService/Search", "READ topic"),
-grpc("FetchService/ListOffsets", "DESCRIBE topic"),
-grpc("GroupService/Consume", "READ group", "READ topic").note(PATTERN),
-grpc("GroupService/Join", "READ group", "READ topic").note(PATTERN),
-grpc("GroupService/CommitOffsets", "READ group", "READ topic").variant("setting offsets", "offsets {"),
-grpc("GroupService/CommitOffsets", "DELETE group", "READ topic").variant("removing offsets", "removed {"),
-grpc("GroupService/ListGroups").note(VISIBLE_GROUPS),
-grpc("GroupService/DescribeGroup", "DESCRIBE group").note(VISIBLE_TOPICS),
-grpc("GroupService/DeleteGroup", "DELETE group"));
+                grpc("ProduceService/Produce", "WRITE topic")
+                        .note("Checked for every request on the stream."),
+                grpc("ProduceService/Append", "WRITE topic"),
+                grpc("ProduceService/InitProducer", "IDEMPOTENT_WRITE cluster or WRITE topic")
+                        .note(ANY_TOPIC),
+                grpc("FetchService/Fetch", "READ topic")
+                        .note("Checked for every response on the stream."),
+                grpc("FetchService/Read", "READ topic"),
+                grpc("FetchService/Search", "READ topic"),
+                grpc("FetchService/ListOffsets", "DESCRIBE topic"),
+                grpc("GroupService/Consume", "READ group", "READ topic").note(PATTERN),
+                grpc("GroupService/Join", "READ group", "READ topic").note(PATTERN),
+                grpc("GroupService/CommitOffsets", "READ group", "READ topic")
+                        .variant("setting offsets", "offsets {"),
+                grpc("GroupService/CommitOffsets", "DELETE group", "READ topic")
+                        .variant("removing offsets", "removed {"),
+                grpc("GroupService/ListGroups").note(VISIBLE_GROUPS),
+                grpc("GroupService/DescribeGroup", "DESCRIBE group").note(VISIBLE_TOPICS),
+                grpc("GroupService/DeleteGroup", "DELETE group"));
     }
 
     private static List<Requirement> grpcStatus() {
         return List.of(
-grpc("MetadataService/GetServerInfo"),
-grpc("MetadataService/ListTopics").note(VISIBLE_TOPICS),
-grpc("MetadataService/DescribeTopic", "DESCRIBE topic").note("Without `DESCRIBE_CONFIGS`, the configuration has only `cleanup.policy` and `max.message.bytes`."),
-grpc("MetadataService/DescribeReplicas", "DESCRIBE topic"),
-grpc("MetadataService/DescribeCluster", "DESCRIBE cluster").note("Only with `include_node_info`. The list of brokers needs no permission."),
-grpc("MetadataService/DescribeQuorum", "DESCRIBE cluster"),
-grpc("MetadataService/GetMetadata").note(VISIBLE_METADATA),
-grpc("MetadataService/GetMetadata", "DESCRIBE cluster").variant("at a past offset", "at_offset").note(VISIBLE_METADATA),
-grpc("MetadataService/WatchMetadata", "DESCRIBE cluster").note(VISIBLE_METADATA),
-grpc("ClusterStatusService/DescribeNodes", "DESCRIBE cluster"),
-grpc("ClusterStatusService/SearchTopics").note(VISIBLE_TOPICS),
-grpc("ClusterStatusService/SearchGroups").note(VISIBLE_GROUPS),
-grpc("ClusterStatusService/DescribeGroupProgress", "DESCRIBE group").note(VISIBLE_TOPICS),
-grpc("ClusterStatusService/ListChanges", "DESCRIBE cluster").note("Lists only changes of topics and groups with `DESCRIBE`, including changes of their configuration."),
-grpc("ExplainService/ExplainPartition", "DESCRIBE topic"),
-grpc("ExplainService/ExplainRecord", "DESCRIBE topic"),
-grpc("ExplainService/ExplainGroup", "DESCRIBE group").note(VISIBLE_TOPICS),
-grpc("ExplainService/ExplainCluster", "DESCRIBE cluster").note(VISIBLE_TOPICS));
+                grpc("MetadataService/GetServerInfo"),
+                grpc("MetadataService/ListTopics").note(VISIBLE_TOPICS),
+                grpc("MetadataService/DescribeTopic", "DESCRIBE topic")
+                        .note(
+                                "Without `DESCRIBE_CONFIGS`, the configuration has only"
+                                    + " `cleanup.policy` and `max.message.bytes`."),
+                grpc("MetadataService/DescribeReplicas", "DESCRIBE topic"),
+                grpc("MetadataService/DescribeCluster", "DESCRIBE cluster")
+                        .note(
+                                "Only with `include_node_info`. The list of brokers needs no"
+                                    + " permission."),
+                grpc("MetadataService/DescribeQuorum", "DESCRIBE cluster"),
+                grpc("MetadataService/GetMetadata").note(VISIBLE_METADATA),
+                grpc("MetadataService/GetMetadata", "DESCRIBE cluster")
+                        .variant("at a past offset", "at_offset")
+                        .note(VISIBLE_METADATA),
+                grpc("MetadataService/WatchMetadata", "DESCRIBE cluster").note(VISIBLE_METADATA),
+                grpc("ClusterStatusService/DescribeNodes", "DESCRIBE cluster"),
+                grpc("ClusterStatusService/SearchTopics").note(VISIBLE_TOPICS),
+                grpc("ClusterStatusService/SearchGroups").note(VISIBLE_GROUPS),
+                grpc("ClusterStatusService/DescribeGroupProgress", "DESCRIBE group")
+                        .note(VISIBLE_TOPICS),
+                grpc("ClusterStatusService/ListChanges", "DESCRIBE cluster")
+                        .note(
+                                "Lists only changes of topics and groups with `DESCRIBE`, including"
+                                    + " changes of their configuration."),
+                grpc("ExplainService/ExplainPartition", "DESCRIBE topic"),
+                grpc("ExplainService/ExplainRecord", "DESCRIBE topic"),
+                grpc("ExplainService/ExplainGroup", "DESCRIBE group").note(VISIBLE_TOPICS),
+                grpc("ExplainService/ExplainCluster", "DESCRIBE cluster").note(VISIBLE_TOPICS));
     }
 
     private static List<Requirement> grpcAdmin() {
         return List.of(
-grpc("AdminService/CreateTopic", "CREATE topic or CREATE cluster"),
-grpc("AdminService/DeleteTopic", "DELETE topic"),
-grpc("AdminService/AlterTopic", "ALTER topic").variant("partitions", "partitions"),
-grpc("AdminService/AlterTopic", "ALTER_CONFIGS topic").variant("configuration", "set_configs"),
-grpc("AdminService/DeleteRecords", "DELETE topic"),
-grpc("AdminService/SalvagePartition", "ALTER cluster", "ALTER topic"),
-grpc("AdminService/DescribeConfigs", "DESCRIBE_CONFIGS topic").variant("topic", "topic:"),
-grpc("AdminService/DescribeConfigs", "DESCRIBE_CONFIGS group").variant("group", "group:"),
-grpc("AdminService/DescribeConfigs", "DESCRIBE_CONFIGS cluster").variant("cluster or broker", "cluster:"),
-grpc("AdminService/AlterConfigs", "ALTER_CONFIGS topic").variant("topic", "topic:"),
-grpc("AdminService/AlterConfigs", "ALTER_CONFIGS group").variant("group", "group:"),
-grpc("AdminService/AlterConfigs", "ALTER_CONFIGS cluster").variant("cluster or broker", "cluster:"),
-grpc("AdminService/DeleteOrphanedPartitions", "DESCRIBE cluster").variant("listing", ""),
-grpc("AdminService/DeleteOrphanedPartitions", "ALTER cluster").variant("deleting", "allow_deletion"),
-grpc("AdminService/ElectLeaders", "ALTER cluster", "DESCRIBE topic").note(NAMED_TOPICS),
-grpc("AdminService/AlterVoters", "ALTER cluster"),
-grpc("AdminService/ReplaceVoter", "ALTER cluster"),
-grpc("AdminService/AddVoter", "ALTER cluster"),
-grpc("AdminService/RemoveVoter", "ALTER cluster"),
-grpc("AdminService/RemoveBroker", "ALTER cluster"),
-grpc("AdminService/FinalizeUpgrade", "ALTER cluster"));
+                grpc("AdminService/CreateTopic", "CREATE topic or CREATE cluster"),
+                grpc("AdminService/DeleteTopic", "DELETE topic"),
+                grpc("AdminService/AlterTopic", "ALTER topic").variant("partitions", "partitions"),
+                grpc("AdminService/AlterTopic", "ALTER_CONFIGS topic")
+                        .variant("configuration", "set_configs"),
+                grpc("AdminService/DeleteRecords", "DELETE topic"),
+                grpc("AdminService/SalvagePartition", "ALTER cluster", "ALTER topic"),
+                grpc("AdminService/DescribeConfigs", "DESCRIBE_CONFIGS topic")
+                        .variant("topic", "topic:"),
+                grpc("AdminService/DescribeConfigs", "DESCRIBE_CONFIGS group")
+                        .variant("group", "group:"),
+                grpc("AdminService/DescribeConfigs", "DESCRIBE_CONFIGS cluster")
+                        .variant("cluster or broker", "cluster:"),
+                grpc("AdminService/AlterConfigs", "ALTER_CONFIGS topic").variant("topic", "topic:"),
+                grpc("AdminService/AlterConfigs", "ALTER_CONFIGS group").variant("group", "group:"),
+                grpc("AdminService/AlterConfigs", "ALTER_CONFIGS cluster")
+                        .variant("cluster or broker", "cluster:"),
+                grpc("AdminService/DeleteOrphanedPartitions", "DESCRIBE cluster")
+                        .variant("listing", ""),
+                grpc("AdminService/DeleteOrphanedPartitions", "ALTER cluster")
+                        .variant("deleting", "allow_deletion"),
+                grpc("AdminService/ElectLeaders", "ALTER cluster", "DESCRIBE topic")
+                        .note(NAMED_TOPICS),
+                grpc("AdminService/AlterVoters", "ALTER cluster"),
+                grpc("AdminService/ReplaceVoter", "ALTER cluster"),
+                grpc("AdminService/AddVoter", "ALTER cluster"),
+                grpc("AdminService/RemoveVoter", "ALTER cluster"),
+                grpc("AdminService/RemoveBroker", "ALTER cluster"),
+                grpc("AdminService/FinalizeUpgrade", "ALTER cluster"));
     }
 
     private static List<Requirement> grpcReassignment() {
         return List.of(
-grpc("ReassignmentService/ReassignPartitions", "ALTER cluster", "DESCRIBE topic"),
-grpc("ReassignmentService/ChangeReplicationFactor", "ALTER cluster", "DESCRIBE topic"),
-grpc("ReassignmentService/CancelReassignments", "ALTER cluster", "DESCRIBE topic").note(NAMED_TOPICS),
-grpc("ReassignmentService/BalanceCluster", "ALTER cluster"),
-grpc("ReassignmentService/DecommissionNode", "ALTER cluster"),
-grpc("ReassignmentService/CancelDecommission", "ALTER cluster"),
-grpc("ReassignmentService/ListReassignments", "DESCRIBE cluster").note(VISIBLE_TOPICS));
+                grpc("ReassignmentService/ReassignPartitions", "ALTER cluster", "DESCRIBE topic"),
+                grpc(
+                        "ReassignmentService/ChangeReplicationFactor",
+                        "ALTER cluster",
+                        "DESCRIBE topic"),
+                grpc("ReassignmentService/CancelReassignments", "ALTER cluster", "DESCRIBE topic")
+                        .note(NAMED_TOPICS),
+                grpc("ReassignmentService/BalanceCluster", "ALTER cluster"),
+                grpc("ReassignmentService/DecommissionNode", "ALTER cluster"),
+                grpc("ReassignmentService/CancelDecommission", "ALTER cluster"),
+                grpc("ReassignmentService/ListReassignments", "DESCRIBE cluster")
+                        .note(VISIBLE_TOPICS));
     }
 
     private static List<Requirement> kafkaRecords() {
         return List.of(
-kafka(KafkaApi.PRODUCE, "WRITE topic"),
-kafka(KafkaApi.INIT_PRODUCER_ID, "IDEMPOTENT_WRITE cluster or WRITE topic").note(ANY_TOPIC),
-kafka(KafkaApi.FETCH, "READ topic"),
-kafka(KafkaApi.LIST_OFFSETS, "DESCRIBE topic"),
-kafka(KafkaApi.OFFSET_FOR_LEADER_EPOCH, "DESCRIBE topic"),
-kafka(KafkaApi.DESCRIBE_PRODUCERS, "READ topic"),
-kafka(KafkaApi.FIND_COORDINATOR, "DESCRIBE group"),
-kafka(KafkaApi.JOIN_GROUP, "READ group").note(CLASSIC),
-kafka(KafkaApi.SYNC_GROUP, "READ group").note(CLASSIC),
-kafka(KafkaApi.HEARTBEAT, "READ group"),
-kafka(KafkaApi.LEAVE_GROUP, "READ group"),
-kafka(KafkaApi.CONSUMER_GROUP_HEARTBEAT, "READ group", "DESCRIBE topic").note(PATTERN),
-kafka(KafkaApi.OFFSET_COMMIT, "READ group", "READ topic"),
-kafka(KafkaApi.OFFSET_FETCH, "DESCRIBE group", "DESCRIBE topic").using("name='open'").note("A request for all topics omits those without `DESCRIBE`."),
-kafka(KafkaApi.OFFSET_DELETE, "DELETE group", "READ topic"),
-kafka(KafkaApi.LIST_GROUPS).note(VISIBLE_GROUPS),
-kafka(KafkaApi.DESCRIBE_GROUPS, "DESCRIBE group").note(VISIBLE_TOPICS),
-kafka(KafkaApi.CONSUMER_GROUP_DESCRIBE, "DESCRIBE group", "DESCRIBE topic").note("For each topic that is assigned to a member."),
-kafka(KafkaApi.DELETE_GROUPS, "DELETE group"));
+                kafka(KafkaApi.PRODUCE, "WRITE topic"),
+                kafka(KafkaApi.INIT_PRODUCER_ID, "IDEMPOTENT_WRITE cluster or WRITE topic")
+                        .note(ANY_TOPIC),
+                kafka(KafkaApi.FETCH, "READ topic"),
+                kafka(KafkaApi.LIST_OFFSETS, "DESCRIBE topic"),
+                kafka(KafkaApi.OFFSET_FOR_LEADER_EPOCH, "DESCRIBE topic"),
+                kafka(KafkaApi.DESCRIBE_PRODUCERS, "READ topic"),
+                kafka(KafkaApi.FIND_COORDINATOR, "DESCRIBE group"),
+                kafka(KafkaApi.JOIN_GROUP, "READ group").note(CLASSIC),
+                kafka(KafkaApi.SYNC_GROUP, "READ group").note(CLASSIC),
+                kafka(KafkaApi.HEARTBEAT, "READ group"),
+                kafka(KafkaApi.LEAVE_GROUP, "READ group"),
+                kafka(KafkaApi.CONSUMER_GROUP_HEARTBEAT, "READ group", "DESCRIBE topic")
+                        .note(PATTERN),
+                kafka(KafkaApi.OFFSET_COMMIT, "READ group", "READ topic"),
+                kafka(KafkaApi.OFFSET_FETCH, "DESCRIBE group", "DESCRIBE topic")
+                        .using("name='open'")
+                        .note("A request for all topics omits those without `DESCRIBE`."),
+                kafka(KafkaApi.OFFSET_DELETE, "DELETE group", "READ topic"),
+                kafka(KafkaApi.LIST_GROUPS).note(VISIBLE_GROUPS),
+                kafka(KafkaApi.DESCRIBE_GROUPS, "DESCRIBE group").note(VISIBLE_TOPICS),
+                kafka(KafkaApi.CONSUMER_GROUP_DESCRIBE, "DESCRIBE group", "DESCRIBE topic")
+                        .note("For each topic that is assigned to a member."),
+                kafka(KafkaApi.DELETE_GROUPS, "DELETE group"));
     }
 
     private static List<Requirement> kafkaAdmin() {
         return List.of(
-kafka(KafkaApi.API_VERSIONS),
-kafka(KafkaApi.METADATA, "DESCRIBE topic").using("name='open'").note("A request for all topics omits those without `DESCRIBE`. Automatic creation also needs the permission for `CreateTopics`."),
-kafka(KafkaApi.DESCRIBE_TOPIC_PARTITIONS, "DESCRIBE topic").using("TopicRequest(name='open'").note("A request for all topics omits those without `DESCRIBE`."),
-kafka(KafkaApi.DESCRIBE_CLUSTER),
-kafka(KafkaApi.DESCRIBE_QUORUM, "DESCRIBE cluster"),
-kafka(KafkaApi.DESCRIBE_LOG_DIRS, "DESCRIBE cluster").note(VISIBLE_TOPICS),
-kafka(KafkaApi.CREATE_TOPICS, "CREATE topic or CREATE cluster").note("The response has the configuration only with `DESCRIBE_CONFIGS`."),
-kafka(KafkaApi.DELETE_TOPICS, "DELETE topic"),
-kafka(KafkaApi.DELETE_RECORDS, "DELETE topic"),
-kafka(KafkaApi.CREATE_PARTITIONS, "ALTER topic"),
-kafka(KafkaApi.LIST_CONFIG_RESOURCES, "DESCRIBE_CONFIGS cluster").note("Lists only topics and groups with `DESCRIBE`."),
-kafka(KafkaApi.DESCRIBE_CONFIGS, "DESCRIBE_CONFIGS topic").note(CONFIG_SCOPES),
-kafka(KafkaApi.ALTER_CONFIGS, "ALTER_CONFIGS topic").note(CONFIG_SCOPES),
-kafka(KafkaApi.INCREMENTAL_ALTER_CONFIGS, "ALTER_CONFIGS topic").note(CONFIG_SCOPES),
-kafka(KafkaApi.ELECT_LEADERS, "ALTER cluster").note(UNKNOWN_TOPICS),
-kafka(KafkaApi.ALTER_PARTITION_REASSIGNMENTS, "ALTER cluster").note(UNKNOWN_TOPICS),
-kafka(KafkaApi.LIST_PARTITION_REASSIGNMENTS, "DESCRIBE cluster").note(VISIBLE_TOPICS),
-kafka(KafkaApi.UNREGISTER_BROKER, "ALTER cluster"),
-kafka(KafkaApi.DESCRIBE_TRANSACTIONS).note(NO_TRANSACTIONS),
-kafka(KafkaApi.LIST_TRANSACTIONS).note(NO_TRANSACTIONS));
+                kafka(KafkaApi.API_VERSIONS),
+                kafka(KafkaApi.METADATA, "DESCRIBE topic")
+                        .using("name='open'")
+                        .note(
+                                "A request for all topics omits those without `DESCRIBE`. Automatic"
+                                    + " creation also needs the permission for `CreateTopics`."),
+                kafka(KafkaApi.DESCRIBE_TOPIC_PARTITIONS, "DESCRIBE topic")
+                        .using("TopicRequest(name='open'")
+                        .note("A request for all topics omits those without `DESCRIBE`."),
+                kafka(KafkaApi.DESCRIBE_CLUSTER),
+                kafka(KafkaApi.DESCRIBE_QUORUM, "DESCRIBE cluster"),
+                kafka(KafkaApi.DESCRIBE_LOG_DIRS, "DESCRIBE cluster").note(VISIBLE_TOPICS),
+                kafka(KafkaApi.CREATE_TOPICS, "CREATE topic or CREATE cluster")
+                        .note("The response has the configuration only with `DESCRIBE_CONFIGS`."),
+                kafka(KafkaApi.DELETE_TOPICS, "DELETE topic"),
+                kafka(KafkaApi.DELETE_RECORDS, "DELETE topic"),
+                kafka(KafkaApi.CREATE_PARTITIONS, "ALTER topic"),
+                kafka(KafkaApi.LIST_CONFIG_RESOURCES, "DESCRIBE_CONFIGS cluster")
+                        .note("Lists only topics and groups with `DESCRIBE`."),
+                kafka(KafkaApi.DESCRIBE_CONFIGS, "DESCRIBE_CONFIGS topic").note(CONFIG_SCOPES),
+                kafka(KafkaApi.ALTER_CONFIGS, "ALTER_CONFIGS topic").note(CONFIG_SCOPES),
+                kafka(KafkaApi.INCREMENTAL_ALTER_CONFIGS, "ALTER_CONFIGS topic")
+                        .note(CONFIG_SCOPES),
+                kafka(KafkaApi.ELECT_LEADERS, "ALTER cluster").note(UNKNOWN_TOPICS),
+                kafka(KafkaApi.ALTER_PARTITION_REASSIGNMENTS, "ALTER cluster").note(UNKNOWN_TOPICS),
+                kafka(KafkaApi.LIST_PARTITION_REASSIGNMENTS, "DESCRIBE cluster")
+                        .note(VISIBLE_TOPICS),
+                kafka(KafkaApi.UNREGISTER_BROKER, "ALTER cluster"),
+                kafka(KafkaApi.DESCRIBE_TRANSACTIONS).note(NO_TRANSACTIONS),
+                kafka(KafkaApi.LIST_TRANSACTIONS).note(NO_TRANSACTIONS));
     }
 
     private static List<Requirement> security() {
         return List.of(
-kafka(KafkaApi.DESCRIBE_ACLS),
-kafka(KafkaApi.DESCRIBE_CLIENT_QUOTAS),
-kafka(KafkaApi.ALTER_CLIENT_QUOTAS));
+                grpc("SecurityService/WhoAmI"),
+                grpc("SecurityService/CreateUser", "ALTER cluster"),
+                grpc("SecurityService/SetPassword", "ALTER cluster"),
+                grpc("SecurityService/DeleteUser", "ALTER cluster"),
+                grpc("SecurityService/ListUsers", "DESCRIBE cluster"),
+                grpc("SecurityService/CreateAcls", "ALTER cluster"),
+                grpc("SecurityService/DeleteAcls", "ALTER cluster"),
+                grpc("SecurityService/ListAcls", "DESCRIBE cluster"),
+                grpc("SecurityService/AlterQuotas", "ALTER_CONFIGS cluster"),
+                grpc("SecurityService/ListQuotas", "DESCRIBE_CONFIGS cluster"),
+                kafka(KafkaApi.SASL_HANDSHAKE),
+                kafka(KafkaApi.SASL_AUTHENTICATE),
+                kafka(KafkaApi.DESCRIBE_ACLS, "DESCRIBE cluster"),
+                kafka(KafkaApi.CREATE_ACLS, "ALTER cluster"),
+                kafka(KafkaApi.DELETE_ACLS, "ALTER cluster"),
+                kafka(KafkaApi.DESCRIBE_USER_SCRAM_CREDENTIALS, "DESCRIBE cluster"),
+                kafka(KafkaApi.ALTER_USER_SCRAM_CREDENTIALS, "ALTER cluster"),
+                kafka(KafkaApi.DESCRIBE_CLIENT_QUOTAS),
+                kafka(KafkaApi.ALTER_CLIENT_QUOTAS));
     }
 
     private static Requirement grpc(String method, String... needs) {

@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security.table;
 
-import dev.weir.broker.security.TestAcls;
-import dev.weir.broker.security.AclAuthorizer;
-import java.util.TreeSet;
-import dev.weir.metadata.security.Acl;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -28,9 +24,12 @@ import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.ThreeNodeCluster;
 import dev.weir.broker.kafka.RawKafkaClient;
+import dev.weir.broker.security.AclAuthorizer;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.TestAcls;
 import dev.weir.kafka.KafkaApi;
+import dev.weir.metadata.security.Acl;
 
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor;
 import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
@@ -57,6 +56,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -139,8 +139,12 @@ final class SecretTopicCluster implements AutoCloseable {
     }
 
     static TreeSet<Acl> everythingAllowed() {
-        return TestAcls.acls("anna ALLOW ALL CLUSTER", "anna ALLOW ALL TOPIC *", "anna ALLOW ALL GROUP *",
-                "anna ALLOW ALL TRANSACTIONAL_ID *", "anna ALLOW ALL USER *");
+        return TestAcls.acls(
+                "anna ALLOW ALL CLUSTER",
+                "anna ALLOW ALL TOPIC *",
+                "anna ALLOW ALL GROUP *",
+                "anna ALLOW ALL TRANSACTIONAL_ID *",
+                "anna ALLOW ALL USER *");
     }
 
     /// `CREATE` on the cluster would allow creating any topic, and so reveal its existence.
@@ -155,7 +159,7 @@ final class SecretTopicCluster implements AutoCloseable {
     }
 
     private Authorizer authorizer(int nodeId) {
- var byAcls = new AclAuthorizer(() -> userAcls, false, Runnable::run);
+        var byAcls = new AclAuthorizer(() -> userAcls, false, Runnable::run);
         return (caller, action) -> {
             var principal = caller.principal();
             sightings.add(

@@ -20,6 +20,8 @@ import io.grpc.protobuf.ProtoUtils;
 import io.grpc.protobuf.StatusProto;
 
 import org.apache.kafka.common.message.ApiMessageType;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.MessageUtil;
 
@@ -57,6 +59,13 @@ final class TableClient implements AutoCloseable {
                                 })
                         .build();
         kafka = new RawKafkaClient(port, from);
+        // A node closes a connection that stays silent at first.
+        var _ =
+                kafka.call(
+                        KafkaApi.API_VERSIONS,
+                        0,
+                        new ApiVersionsRequestData(),
+                        new ApiVersionsResponseData());
     }
 
     Response send(Row row, Row.Subject subject) {
