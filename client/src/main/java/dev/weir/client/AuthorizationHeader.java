@@ -6,9 +6,12 @@ import io.grpc.Metadata;
 import io.grpc.SecurityLevel;
 import io.grpc.Status;
 
+import org.slf4j.LoggerFactory;
+
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Adds [Credentials] to a gRPC call, provided that its connection is encrypted. The credentials
 /// are obtained on another thread, because a file or a token supplier may block. Thread-safe.
@@ -16,10 +19,21 @@ final class AuthorizationHeader extends CallCredentials {
     private static final Metadata.Key<String> KEY =
             Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
+    /// gRPC's logger of HTTP/2 frames, which has no option to omit a header.
+    private static final String FRAME_LOGGER = "io.grpc.netty.NettyClientHandler";
+
+    private static final AtomicBoolean HAS_WARNED = new AtomicBoolean();
+
     private final Credentials credentials;
 
     AuthorizationHeader(Credentials credentials) {
         this.credentials = credentials;
+        var log = LoggerFactory.getLogger(FRAME_LOGGER);
+        if (log.isDebugEnabled() && !HAS_WARNED.getAndSet(true)) {
+            log.warn(
+                    "This logger prints passwords and tokens at level DEBUG: set it to INFO or"
+                            + " higher");
+        }
     }
 
     @Override

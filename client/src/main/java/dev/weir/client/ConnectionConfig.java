@@ -122,12 +122,24 @@ public record ConnectionConfig(
     /// Returns a copy that uses TLS, trusts the JDK's certificate authorities, and presents no
     /// certificate.
     public ConnectionConfig withTls() {
-        return with(new TlsConfig(Optional.empty()));
+        return withTls(new TlsConfig(Optional.empty()));
     }
 
     /// Returns a copy that uses TLS with the files in a directory; see [TlsConfig].
     public ConnectionConfig withTls(Path directory) {
-        return with(new TlsConfig(Optional.of(directory)));
+        return withTls(new TlsConfig(Optional.of(directory)));
+    }
+
+    /// Returns a copy that uses TLS with the given certificates.
+    public ConnectionConfig withTls(TlsConfig newTls) {
+        return new ConnectionConfig(
+                bootstrapServers,
+                requestTimeout,
+                keepAlive,
+                connectTimeout,
+                routing,
+                Optional.of(newTls),
+                credentials);
     }
 
     /// Returns a copy that sends a password or token with every call.
@@ -189,17 +201,6 @@ public record ConnectionConfig(
                 connectTimeout,
                 newRouting,
                 tls,
-                credentials);
-    }
-
-    private ConnectionConfig with(TlsConfig newTls) {
-        return new ConnectionConfig(
-                bootstrapServers,
-                requestTimeout,
-                keepAlive,
-                connectTimeout,
-                routing,
-                Optional.of(newTls),
                 credentials);
     }
 }

@@ -207,6 +207,15 @@ final class FetchSubscriptionManager {
         assignment.scheduleRetry();
     }
 
+    /// Like [#scheduleRetry(PartitionFetchState)], but waits as long as a quota requires. The
+    /// delays of other errors are only hints, and would slow down a failover.
+    private void scheduleRetry(PartitionFetchState assignment, ClientException failure) {
+        scheduleRetry(assignment);
+        if (failure.reason().equals("QUOTA_EXCEEDED")) {
+            assignment.postponeRetry(GrpcErrorMapper.retryDelayMs(failure));
+        }
+    }
+
     /// Handles a fetch error for one partition by retrying, resetting its position or reporting the
     /// error.
     ///
@@ -214,7 +223,7 @@ final class FetchSubscriptionManager {
     void onFetchError(PartitionFetchState assignment, ClientException failure) {
         nodes.pendingAttempts().onFailure(assignment, failure);
         boolean isFromLeader = assignment.replica.address().isEmpty();
-        scheduleRetry(assignment);
+        scheduleRetry(assignment, failure);
         if (!isFromLeader || GrpcErrorMapper.isRetriable(failure)) {
             return;
         }
@@ -231,6 +240,10 @@ final class FetchSubscriptionManager {
                     failure.getMessage(),
                     resetPosition);
             assign(assignment.partition, resetPosition);
+        } else if (GrpcErrorMapper.isAuthenticationFailure(failure)) {
+            // The partition stays assigned, so that polling resumes once the credentials are
+            // corrected.
+            throw failure;
         } else if (!errorPolicy.keepsAssignment()) {
             assignments.remove(assignment.partition);
             nodes.pendingAttempts().end(assignment);
@@ -256,7 +269,7 @@ final class FetchSubscriptionManager {
         for (var assignment : assignments.values()) {
             if (assignment.stream() == stream) {
                 nodes.pendingAttempts().onFailure(assignment, failure);
-                scheduleRetry(assignment);
+                scheduleRetry(assignment, failure);
             }
         }
     }

@@ -16,7 +16,6 @@ import dev.weir.client.core.GroupTopicPartition;
 import dev.weir.client.core.MemberAssignment;
 import dev.weir.client.core.MembershipEndReason;
 
-import java.time.Duration;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -115,7 +114,7 @@ final class GroupMemberMessages {
         }
         var failure = GrpcErrorMapper.toException(result.getError());
         if (GrpcErrorMapper.isRetriable(failure)) {
-            return new CommitOutcome.Retry(retryDelayMs(failure));
+            return new CommitOutcome.Retry(GrpcErrorMapper.retryDelayMs(failure));
         }
         var names =
                 Set.of(
@@ -141,7 +140,7 @@ final class GroupMemberMessages {
         // streams that a node delivered late.
         boolean isOwnStaleStream = failure.reason().equals(MOVED);
         return isOwnStaleStream || GrpcErrorMapper.isRetriable(failure)
-                ? new MembershipEndReason.Disconnected(retryDelayMs(failure))
+                ? new MembershipEndReason.Disconnected(GrpcErrorMapper.retryDelayMs(failure))
                 : new MembershipEndReason.Rejected(failure);
     }
 
@@ -161,12 +160,6 @@ final class GroupMemberMessages {
                         + partitions,
                 Map.of("rejected_partitions", partitions.toString()),
                 Optional.empty());
-    }
-
-    private static long retryDelayMs(ClientException failure) {
-        return failure instanceof ClientException.Rejected rejected
-                ? rejected.retryDelay().map(Duration::toMillis).orElse(0L)
-                : 0;
     }
 
     private static TopicRef topicRef(GroupTopicPartition partition) {

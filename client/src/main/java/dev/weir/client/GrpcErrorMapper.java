@@ -125,6 +125,20 @@ final class GrpcErrorMapper {
         };
     }
 
+    /// Returns whether the client and the node cannot authenticate each other until the
+    /// certificates or credentials of one of them are corrected.
+    static boolean isAuthenticationFailure(ClientException failure) {
+        return failure instanceof ClientException.HandshakeFailed
+                || failure.reason().equals("UNAUTHENTICATED");
+    }
+
+    /// Returns the delay that the node requested before a retry, in milliseconds, or 0.
+    static long retryDelayMs(ClientException failure) {
+        return failure instanceof ClientException.Rejected rejected
+                ? rejected.retryDelay().map(Duration::toMillis).orElse(0L)
+                : 0;
+    }
+
     /// Returns whether the failure is specific to the node that was called, so that another node
     /// should be tried.
     static boolean isNodeFailure(ClientException failure) {

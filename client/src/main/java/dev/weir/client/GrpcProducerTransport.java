@@ -426,7 +426,9 @@ final class GrpcProducerTransport implements SenderLoop.Transport {
             loop.post(
                     (core, nowNs) -> {
                         streams.remove(streamId);
-                        return core.onStreamEnded(streamId, failure, nowNs);
+                        return GrpcErrorMapper.isAuthenticationFailure(failure)
+                                ? core.onStreamRejected(streamId, failure, nowNs)
+                                : core.onStreamEnded(streamId, failure, nowNs);
                     });
         }
     }

@@ -219,6 +219,14 @@ final class PartitionFetchState {
         subscribeAtNs = nowNs + TimeUnit.MILLISECONDS.toNanos(backoff.nextDelayMs());
     }
 
+    /// Postpones a scheduled retry so that it happens no sooner than `delayMs` from now.
+    void postponeRetry(long delayMs) {
+        long earliestNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(delayMs);
+        if (earliestNs - subscribeAtNs > 0) {
+            subscribeAtNs = earliestNs;
+        }
+    }
+
     /// Ends the current subscription and makes a new one due immediately.
     void resubscribeNow() {
         sendUnsubscribe();

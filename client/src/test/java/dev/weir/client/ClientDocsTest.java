@@ -11,10 +11,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Method;
+import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -87,7 +89,13 @@ class ClientDocsTest {
             var name = setting.getName();
             if (!name.equals("bootstrapServers")) {
                 var with = "with" + name.substring(0, 1).toUpperCase(Locale.ROOT);
-                assertThat(config.getMethod(with + name.substring(1), setting.getType()))
+                var type =
+                        setting.getType() == Optional.class
+                                ? (Class<?>)
+                                        ((ParameterizedType) setting.getGenericType())
+                                                .getActualTypeArguments()[0]
+                                : setting.getType();
+                assertThat(config.getMethod(with + name.substring(1), type))
                         .returns(config, Method::getReturnType);
             }
         }

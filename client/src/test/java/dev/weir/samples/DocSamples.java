@@ -4,14 +4,17 @@ package dev.weir.samples;
 import com.google.gson.Gson;
 
 import dev.weir.client.ClientException;
+import dev.weir.client.ConnectionConfig;
 import dev.weir.client.Consumer;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.ConsumerRecord;
+import dev.weir.client.Credentials;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.Serde;
 import dev.weir.client.TypedTopic;
 import dev.weir.client.WeirClient;
 
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
@@ -39,6 +42,19 @@ public final class DocSamples {
     /// Returns the records that the consumers have processed, each as `KEY: VALUE`.
     public List<String> bills() {
         return List.copyOf(bills);
+    }
+
+    /// Connects with a profile.
+    public static WeirClient connectWithProfile() {
+        return WeirClient.connect(ConnectionConfig.ofProfile(Path.of("/etc/weir/alice")));
+    }
+
+    /// Connects with a token to a cluster whose certificate is from a public authority.
+    public static WeirClient connectWithToken() {
+        return WeirClient.connect(
+                ConnectionConfig.of("weir.example.com:9400")
+                        .withTls()
+                        .withCredentials(Credentials.tokenFile(Path.of("/var/run/secrets/token"))));
     }
 
     /// Produces one record.

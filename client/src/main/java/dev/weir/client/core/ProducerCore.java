@@ -196,6 +196,24 @@ public final class ProducerCore<C> {
         return drainEffects();
     }
 
+    /// Like [#onStreamEnded], for an error that a retry cannot correct, such as invalid
+    /// credentials. It fails the pending batches for the stream's node. Later batches open a new
+    /// stream.
+    public List<ProducerEffect<C>> onStreamRejected(
+            long streamId, RuntimeException cause, long nowNs) {
+        var stream = streams.find(streamId);
+        if (stream != null) {
+            onStreamLost(stream, cause, nowNs);
+            for (var queue : List.copyOf(active)) {
+                if (stream.node().equals(queue.node())) {
+                    completions.failAll(queue, cause);
+                }
+            }
+        }
+        sendPending(nowNs);
+        return drainEffects();
+    }
+
     /// Returns the part of a request's reserved credit that exceeds its actual size.
     public void onSent(long streamId, TopicPartition partition, int batchBytes, int requestBytes) {
         var stream = streams.find(streamId);
