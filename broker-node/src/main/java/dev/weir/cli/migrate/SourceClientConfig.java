@@ -33,10 +33,10 @@ public record SourceClientConfig(List<HostPort> bootstrap, AdminClientConfig cli
                 settings.putAll(Utils.loadProps(file.toString()));
             }
             if ("OAUTHBEARER".equals(settings.get("sasl.mechanism"))) {
-                // Kafka needs Jackson and jose4j for it, and fails obscurely without them.
-                throw new IllegalArgumentException(
-                        "sasl.mechanism OAUTHBEARER is not supported: use PLAIN, SCRAM, GSSAPI or a"
-                                + " client certificate");
+                var url = settings.get("sasl.oauthbearer.token.endpoint.url");
+                // Kafka's login would hide the cause of a failure.
+                var _ = TokenFileLogin.read(TokenFileLogin.tokenFile(url));
+                settings.put("sasl.login.callback.handler.class", TokenFileLogin.class);
             }
             settings.putIfAbsent("client.id", "weir-migrate");
             settings.putIfAbsent("socket.connection.setup.timeout.ms", "5000");

@@ -7,10 +7,16 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.nimbusds.jwt.JWTClaimsSet;
+import com.nimbusds.jwt.PlainJWT;
 import com.sun.management.ThreadMXBean;
 
 import dev.weir.broker.config.HostPort;
 
+import org.apache.kafka.common.security.auth.AuthenticateCallbackHandler;
+import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
+import org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallback;
+import org.apache.kafka.common.security.oauthbearer.internals.OAuthBearerSaslServer;
 import org.apache.kafka.common.security.scram.ScramCredentialCallback;
 import org.apache.kafka.common.security.scram.ScramLoginModule;
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
@@ -32,16 +38,22 @@ import java.security.Key;
 import java.security.KeyStore;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Base64;
+import java.util.Date;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
 
 import javax.net.ServerSocketFactory;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLServerSocket;
 import javax.net.ssl.TrustManagerFactory;
+import javax.security.auth.callback.Callback;
 import javax.security.auth.callback.CallbackHandler;
+import javax.security.auth.callback.UnsupportedCallbackException;
+import javax.security.auth.login.AppConfigurationEntry;
 
 /// Tests connecting to a [StubKafkaBroker] with TLS and SASL, and the messages for wrong settings.
 @Tag("long")
@@ -253,12 +265,66 @@ class SourceConnectionsTest {
     }
 
     @Test
-    void rejectsOAuthBeforeConnecting() {
+    void logsInWithTokenFromFile() throws Exception {
+        var expiry = Instant.now().plus(Duration.ofHours(1));
+        var token =
+                new PlainJWT(
+                                new JWTClaimsSet.Builder()
+                                        .subject("ann")
+                                        .expirationTime(Date.from(expiry))
+                                        .build())
+                        .serialize();
+        var file = Files.writeString(directory.resolve("token"), token + "\n");
+        var received = new AtomicReference<String>();
+        CallbackHandler validator =
+                callbacks -> {
+                    if (callbacks[0] instanceof OAuthBearerValidatorCallback validation) {
+                        received.set(validation.tokenValue());
+                        validation.token(TokenFileLogin.read(file));
+                    }
+                };
+        var settings =
+                trusting(
+                        "SASL_SSL",
+                        "sasl.mechanism=OAUTHBEARER",
+                        "sasl.oauthbearer.token.endpoint.url=" + file.toUri(),
+                        "sasl.jaas.config="
+                                + OAuthBearerLoginModule.class.getName()
+                                + " required;");
+
+        try (var broker = tlsBroker(false)) {
+            broker.logins = () -> new OAuthBearerSaslServer(new Validator(validator));
+            connect(broker.address(), settings);
+            Files.writeString(file, "hunter2");
+            assertFails(broker.address(), settings, false)
+                    .endsWith(file + " does not contain a JWT with an expiry time");
+        }
+
+        assertThat(received).hasValue(token);
+    }
+
+    /// Adapts a handler to the interface that Kafka's OAUTHBEARER server requires.
+    private record Validator(CallbackHandler handler) implements AuthenticateCallbackHandler {
+        @Override
+        public void configure(
+                Map<String, ?> config, String mechanism, List<AppConfigurationEntry> jaas) {}
+
+        @Override
+        public void handle(Callback[] callbacks) throws IOException, UnsupportedCallbackException {
+            handler.handle(callbacks);
+        }
+
+        @Override
+        public void close() {}
+    }
+
+    @Test
+    void rejectsOAuthWithoutTokenFileBeforeConnecting() {
         assertFails(
                         new HostPort("127.0.0.1", 1),
                         trusting("SASL_SSL", "sasl.mechanism=OAUTHBEARER"),
                         false)
-                .contains("OAUTHBEARER is not supported");
+                .contains("OAUTHBEARER is supported only with a token in a file");
     }
 
     @Test
