@@ -8,6 +8,7 @@ module=$(cd "$1" && pwd)
 run=$(mktemp -d)
 export WEIR_CACHE_DIR="$module/target/unpacked"
 export WEIR_BOOTSTRAP=127.0.0.1:19400
+unset WEIR_PROFILE
 mkfifo "$run/ready"
 dev=
 trap 'if [ -n "$dev" ]; then kill "$dev" && wait "$dev"; fi 2>/dev/null; rm -rf "$run"' EXIT

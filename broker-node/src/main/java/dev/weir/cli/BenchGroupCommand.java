@@ -125,16 +125,10 @@ final class BenchGroupCommand extends ClientCommand {
     ///
     /// @return the time until its partitions are reassigned, in milliseconds
     private double measureMemberLoss(String topic, String signal) throws IOException {
+        var arguments = new ArrayList<>(List.of("consume", topic, "--group", topic));
+        arguments.addAll(connectionArguments());
         var process =
-                SelfLauncher.process(
-                                List.of(),
-                                List.of(
-                                        "consume",
-                                        topic,
-                                        "--group",
-                                        topic,
-                                        "--bootstrap",
-                                        String.join(",", connection().bootstrapServers())))
+                SelfLauncher.process(List.of(), arguments)
                         .redirectErrorStream(true)
                         .redirectOutput(Redirect.DISCARD)
                         .start();

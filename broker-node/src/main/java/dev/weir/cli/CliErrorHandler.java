@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
 import java.util.Objects;
+import java.util.stream.Stream;
 
 /// Converts a command's failure into a one-line error message and an exit code.
 final class CliErrorHandler {
@@ -122,14 +123,16 @@ final class CliErrorHandler {
         return text.lines().findFirst().orElse(text);
     }
 
+    /// Returns `failure`, followed by its causes.
+    static Stream<Throwable> causes(Throwable failure) {
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSES);
+    }
+
     private static boolean isBrokenPipe(Throwable e) {
-        Throwable current = e;
-        for (var i = 0; current != null && i < MAX_CAUSES; i++) {
-            if (current instanceof IOException && "Broken pipe".equals(current.getMessage())) {
-                return true;
-            }
-            current = current.getCause();
-        }
-        return false;
+        return causes(e)
+                .anyMatch(
+                        cause ->
+                                cause instanceof IOException
+                                        && "Broken pipe".equals(cause.getMessage()));
     }
 }

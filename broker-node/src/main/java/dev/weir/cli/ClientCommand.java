@@ -4,7 +4,6 @@ package dev.weir.cli;
 import dev.weir.broker.config.HostPort;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConnectionConfig;
-import dev.weir.client.LeaderRouting;
 import dev.weir.client.WeirClient;
 import dev.weir.metadata.common.TopicNameValidator;
 
@@ -13,7 +12,6 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 import java.io.IOException;
@@ -21,6 +19,7 @@ import java.io.PrintWriter;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -35,26 +34,12 @@ abstract class ClientCommand implements Callable<Integer> {
     /// How long to wait for a node to accept connections. It is short because the user is waiting.
     private static final long REACHABLE_TIMEOUT_MS = 5_000;
 
-    private static final String BOOTSTRAP_VARIABLE = "WEIR_BOOTSTRAP";
-
+    private static final String GRANT_REMEDY =
+            "an administrator can allow it with 'weir acl grant'";
     private static final int CONNECT_TIMEOUT_MS = 1_000;
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    @Option(
-            names = "--bootstrap",
-            paramLabel = "HOST:PORT[,..]",
-            description =
-                    "The addresses of one or more nodes; one is enough. Default: $$WEIR_BOOTSTRAP,"
-                            + " or else 127.0.0.1:9400.")
-    private @Nullable String bootstrapOption;
-
-    @Option(
-            names = "--via-bootstrap",
-            description =
-                    "Connect only to the --bootstrap addresses, and let those nodes forward"
-                        + " requests to the leaders. Use this when the advertised addresses are not"
-                        + " reachable.")
-    private boolean viaBootstrap;
+    @Mixin private ConnectionOptions options = new ConnectionOptions(System.getenv());
 
     @Mixin private OutputOption output = new OutputOption();
 
@@ -70,6 +55,7 @@ abstract class ClientCommand implements Callable<Integer> {
     @Override
     public final Integer call() throws Exception {
         var connection = connection();
+        options.checkCertificate(err());
         awaitListener(connection);
         try (var client = WeirClient.connect(connection);
                 var _ =
@@ -77,14 +63,34 @@ abstract class ClientCommand implements Callable<Integer> {
                                 () -> waitingFor().or(() -> client.lastFailure().map(this::cause)),
                                 err())) {
             run(client);
-        } catch (ClientException.Unreachable e) {
-            throw unreachable(e);
-        } catch (ClientException.Rejected e) {
-            throw new CommandFailedException(describe(e), e);
+        } catch (RuntimeException e) {
+            throw withRemedy(e);
         } finally {
             out().flush();
         }
         return 0;
+    }
+
+    private RuntimeException withRemedy(RuntimeException failure) {
+        var authentication = options.describeAuthenticationFailure(failure);
+        if (authentication.isPresent()) {
+            onUnreachable(authentication.get());
+            return new CommandFailedException(authentication.get(), failure);
+        }
+        return switch (failure) {
+            case ClientException.Unreachable e -> unreachable(e);
+            case ClientException.Rejected e -> new CommandFailedException(describe(e), e);
+            default ->
+                    CliErrorHandler.causes(failure).anyMatch(ClientCommand::isDenial)
+                            ? new CommandFailedException(
+                                    CliErrorHandler.describe(failure) + "; " + GRANT_REMEDY,
+                                    failure)
+                            : failure;
+        };
+    }
+
+    private static boolean isDenial(Throwable failure) {
+        return failure instanceof ClientException e && e.reason().equals("ACL_DENIED");
     }
 
     /// Returns the command's own reason for waiting, which takes precedence over the client's last
@@ -151,12 +157,15 @@ abstract class ClientCommand implements Callable<Integer> {
         return new CommandFailedException(
                 "cannot connect to a node at "
                         + bootstrap()
-                        + ": start one with 'weir dev', or specify another address with"
-                        + " --bootstrap",
+                        + (options.profile().isEmpty()
+                                ? ": start one with 'weir dev'"
+                                : ": check that it is running")
+                        + ", or specify another address with --bootstrap",
                 e);
     }
 
-    /// Called instead of [#run] if nothing listens at any address, before the command fails.
+    /// Called before the command fails because nothing listens at any address, or because the
+    /// handshake or login fails.
     void onUnreachable(String message) {}
 
     /// Returns how long to wait for a bootstrap address to accept connections, in milliseconds.
@@ -196,6 +205,7 @@ abstract class ClientCommand implements Callable<Integer> {
                 switch (e.reason()) {
                     case "UNSUPPORTED" -> ": 'weir cluster upgrade' shows the version of each node";
                     case "TOPIC_EXISTS" -> ": choose another name, or use the existing topic";
+                    case "ACL_DENIED" -> ": " + GRANT_REMEDY;
                     case "UNKNOWN_VOTER" -> ": 'weir cluster quorum' lists the voters";
                     case "UNKNOWN_BROKER" -> ": 'weir cluster describe' lists the nodes";
                     case "VOTER_EXISTS" -> ": or use 'weir cluster replace-voter'";
@@ -224,27 +234,16 @@ abstract class ClientCommand implements Callable<Integer> {
 
     /// Returns the connection configuration that the options specify.
     final ConnectionConfig connection() {
-        try {
-            return ConnectionConfig.of(bootstrap())
-                    .withRouting(viaBootstrap ? LeaderRouting.VIA_BOOTSTRAP : LeaderRouting.DIRECT);
-        } catch (IllegalArgumentException e) {
-            var source = bootstrapOption == null ? BOOTSTRAP_VARIABLE : "--bootstrap";
-            throw new CommandFailedException(source + ": " + e.getMessage() + ": use HOST:PORT", e);
-        }
+        return options.toConfig();
+    }
+
+    /// Returns the arguments with which another `weir` process connects as this one does.
+    final List<String> connectionArguments() {
+        return List.of("--bootstrap", bootstrap(), "--profile", options.profile());
     }
 
     private String bootstrap() {
-        return bootstrapOption != null
-                ? bootstrapOption
-                : defaultBootstrap(System.getenv(BOOTSTRAP_VARIABLE));
-    }
-
-    /// Returns the bootstrap addresses to use without `--bootstrap`. A blank variable counts as
-    /// unset, because scripts and Compose files often leave it empty.
-    static String defaultBootstrap(@Nullable String variable) {
-        return variable == null || variable.isBlank()
-                ? ConnectionConfig.DEFAULT_BOOTSTRAP_SERVERS
-                : variable;
+        return String.join(",", connection().bootstrapServers());
     }
 
     final boolean isJsonOutput() {

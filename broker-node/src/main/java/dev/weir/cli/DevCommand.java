@@ -3,6 +3,7 @@ package dev.weir.cli;
 
 import dev.weir.broker.logging.Logging;
 import dev.weir.client.ConnectionConfig;
+import dev.weir.client.Profile;
 
 import org.jspecify.annotations.Nullable;
 
@@ -125,6 +126,9 @@ final class DevCommand implements Callable<Integer> {
         var first = cluster.address(cluster.ids().getFirst());
         if (!first.equals(ConnectionConfig.DEFAULT_BOOTSTRAP_SERVERS)) {
             err.printf("for commands in other terminals: export WEIR_BOOTSTRAP=%s%n", first);
+        }
+        if (!System.getenv().getOrDefault(Profile.VARIABLE, "").isBlank()) {
+            err.println("this cluster does not use TLS; for commands: unset WEIR_PROFILE");
         }
         err.printf(
                 isTemporary

@@ -90,6 +90,9 @@ final class HealthCommand extends ClientCommand {
         try {
             return client.admin().explainCluster();
         } catch (ClientException.Unreachable | ClientException.Rejected e) {
+            if (e.reason().equals("UNAUTHENTICATED") || e.reason().equals("ACL_DENIED")) {
+                throw e;
+            }
             return unknown("no response: " + e.getMessage());
         }
     }

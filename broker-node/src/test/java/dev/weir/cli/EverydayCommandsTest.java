@@ -210,9 +210,13 @@ class EverydayCommandsTest {
 
     @Test
     void emptyBootstrapVariableIsIgnored() {
-        assertThat(ClientCommand.defaultBootstrap(""))
-                .isEqualTo(ClientCommand.defaultBootstrap(null));
-        assertThat(ClientCommand.defaultBootstrap("a:1,b:2")).isEqualTo("a:1,b:2");
+        assertThat(new ConnectionOptions(Map.of("WEIR_BOOTSTRAP", "")).toConfig())
+                .isEqualTo(new ConnectionOptions(Map.of()).toConfig());
+        assertThat(
+                        new ConnectionOptions(Map.of("WEIR_BOOTSTRAP", "a:1,b:2"))
+                                .toConfig()
+                                .bootstrapServers())
+                .containsExactly("a:1", "b:2");
     }
 
     /// Simulates browsers, port scanners, clients of other systems, and a TLS client on a plaintext

@@ -115,6 +115,7 @@ final class CliRunner {
         // second option keeps the size of the code cache, which the first would reduce.
         environment.put("WEIR_JVM_OPTS", "-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m");
         environment.remove("WEIR_BOOTSTRAP");
+        environment.remove("WEIR_PROFILE");
         return builder;
     }
 

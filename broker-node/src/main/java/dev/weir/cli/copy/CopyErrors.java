@@ -14,6 +14,7 @@ public final class CopyErrors {
                     "CORRUPT_BATCH",
                     "DECOMPRESSED_SIZE_EXCEEDED",
                     "GROUP_NOT_EMPTY",
+                    "HANDSHAKE_FAILED",
                     "INVALID_CONFIG",
                     "INVALID_REPLICATION_FACTOR",
                     "INVALID_REQUEST",
