@@ -56,11 +56,21 @@ Void consume(String topic, String group, Consumer<String> process) throws Except
     }
 }
 
+/// Uses TLS and the certificate in the directory `$WEIR_PROFILE`, if that is set.
+ChannelCredentials security() throws IOException {
+    var profile = System.getenv().getOrDefault("WEIR_PROFILE", "");
+    if (profile.isEmpty()) return InsecureChannelCredentials.create();
+    return TlsChannelCredentials.newBuilder()
+            .trustManager(new File(profile, "ca.crt"))
+            .keyManager(new File(profile, "tls.crt"), new File(profile, "tls.key"))
+            .build();
+}
+
 void main(String... args) throws Exception {
     for (var address : args[1].split(",")) {
         // Keepalive pings detect a node that fails without closing the connection.
-        var node = ManagedChannelBuilder.forTarget(address).keepAliveTime(10, TimeUnit.SECONDS);
-        nodes.add(node.usePlaintext().build());
+        var node = Grpc.newChannelBuilder(address, security()).keepAliveTime(10, TimeUnit.SECONDS);
+        nodes.add(node.build());
     }
     if (args[0].equals("consume")) onAnyNode(() -> consume(args[2], args[3], IO::println));
     for (var in = new Scanner(System.in); in.hasNextLine(); ) {

@@ -3,6 +3,7 @@
 //
 //   produce NODES TOPIC          sends each line of stdin as an order, keyed by its first word (the customer)
 //   consume NODES TOPIC GROUP    prints orders; consumers in the same group share the partitions
+const { readFileSync } = require("node:fs");
 const { createInterface } = require("node:readline");
 const { setTimeout: sleep } = require("node:timers/promises");
 const { promisify } = require("node:util");
@@ -47,14 +48,21 @@ async function onAnyNode(nodes, call, ...rest) {
   }
 }
 
+// Uses TLS and the certificate in the directory $WEIR_PROFILE, if that is set.
+function security(profile = process.env.WEIR_PROFILE) {
+  if (!profile) return credentials.createInsecure();
+  const files = ["ca.crt", "tls.key", "tls.crt"].map((name) => readFileSync(`${profile}/${name}`));
+  return credentials.createSsl(...files);
+}
+
 async function main([command, addresses, topic, group]) {
   const options = {
     "grpc.keepalive_time_ms": 10_000, // Detects a node that fails without closing the connection.
     "grpc.max_reconnect_backoff_ms": 1_000, // Reconnects quickly after a node restarts.
   };
   const nodes = addresses.split(",").map((address) => ({
-    producer: new ProduceService(address, credentials.createInsecure(), options),
-    groups: new GroupService(address, credentials.createInsecure(), options),
+    producer: new ProduceService(address, security(), options),
+    groups: new GroupService(address, security(), options),
   }));
   if (command === "consume") await onAnyNode(nodes, consume, topic, group, console.log);
   for await (const line of createInterface({ input: process.stdin }))

@@ -4,7 +4,7 @@
 produce NODES TOPIC          sends each line of stdin as an order, keyed by its first word (the customer)
 consume NODES TOPIC GROUP    prints orders; consumers in the same group share the partitions
 """
-import queue, sys, time
+import os, pathlib, queue, sys, time
 import grpc
 from weir.v1 import common_pb2, group_pb2, group_pb2_grpc, produce_pb2, produce_pb2_grpc
 
@@ -47,12 +47,20 @@ def on_any_node(call, *arguments):
             time.sleep(0.2)
 
 
+def connect(address):
+    """Uses TLS and the certificate in the directory $WEIR_PROFILE, if that is set."""
+    if not (profile := os.environ.get("WEIR_PROFILE")):
+        return grpc.insecure_channel(address, options)
+    files = [pathlib.Path(profile, name).read_bytes() for name in ("ca.crt", "tls.key", "tls.crt")]
+    return grpc.secure_channel(address, grpc.ssl_channel_credentials(*files), options)
+
+
 options = [
     ("grpc.keepalive_time_ms", 10_000),  # Detects a node that fails without closing the connection.
     ("grpc.http2.max_pings_without_data", 0),
     ("grpc.max_reconnect_backoff_ms", 1_000),  # Reconnects quickly after a node restarts.
 ]
-nodes = [grpc.insecure_channel(address, options) for address in sys.argv[2].split(",")]
+nodes = [connect(address) for address in sys.argv[2].split(",")]
 if sys.argv[1] == "consume":
     on_any_node(consume, *sys.argv[3:5], lambda order: print(order, flush=True))
 for line in sys.stdin:
