@@ -12,6 +12,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /// One invocation of the benchmark harness, which owns the working directory, the child processes
 /// and the output. Closing it, or a signal, stops the processes and removes the directory.
@@ -60,30 +61,43 @@ final class BenchmarkSession implements AutoCloseable {
         return directory;
     }
 
-    /// Starts a Weir cluster.
+    /// Starts a Weir cluster that uses plaintext.
     WeirSystemUnderTest startWeir(int nodes) {
+        return startWeir(nodes, false);
+    }
+
+    private WeirSystemUnderTest startWeir(int nodes, boolean usesTls) {
         progress("starting %d Weir nodes", nodes);
         var home = directory.resolve(WeirSystemUnderTest.NAME);
         return options.weirBinary == null
-                ? WeirSystemUnderTest.buildAndStart(processes, nodes, home)
+                ? WeirSystemUnderTest.buildAndStart(processes, nodes, home, usesTls)
                 : new WeirSystemUnderTest(
                         processes,
                         options.weirBinary.toAbsolutePath().toString(),
                         Map.of(),
                         nodes,
-                        home);
+                        home,
+                        usesTls);
     }
 
     /// Starts the cluster that Weir is compared with: Kafka, or another build of Weir.
-    SystemUnderTest startReference(int nodes, KafkaBenchmarkOptions kafka) {
+    ///
+    /// @param tls the certificates of the Weir cluster, which Kafka uses too
+    SystemUnderTest startReference(
+            int nodes, KafkaBenchmarkOptions kafka, Optional<SecureClusterFiles> tls) {
         if (options.baselineBinary == null) {
-            return startKafka(nodes, kafka);
+            return startKafka(nodes, kafka, tls);
         }
         progress("starting %d nodes of %s", nodes, options.baselineBinary);
         var binary = options.baselineBinary.toAbsolutePath().toString();
         var baseline =
                 new WeirSystemUnderTest(
-                        processes, binary, Map.of(), nodes, directory.resolve("before"));
+                        processes,
+                        binary,
+                        Map.of(),
+                        nodes,
+                        directory.resolve("before"),
+                        kafka.usesTls);
         return kafka.usesKafkaClientsForWeir()
                 ? baseline.withKafkaClients(kafka.client())
                 : baseline;
@@ -91,16 +105,17 @@ final class BenchmarkSession implements AutoCloseable {
 
     /// Starts a Weir cluster that is driven by Kafka's clients if the options request it.
     WeirSystemUnderTest startWeir(int nodes, KafkaBenchmarkOptions kafka) {
-        var weir = startWeir(nodes);
+        var weir = startWeir(nodes, kafka.usesTls);
         return kafka.usesKafkaClientsForWeir() ? weir.withKafkaClients(kafka.client()) : weir;
     }
 
     /// Starts a Kafka cluster.
-    private KafkaSystemUnderTest startKafka(int nodes, KafkaBenchmarkOptions kafka) {
+    private KafkaSystemUnderTest startKafka(
+            int nodes, KafkaBenchmarkOptions kafka, Optional<SecureClusterFiles> tls) {
         var client = kafka.client();
         progress("starting %d Kafka nodes", nodes);
         return new KafkaSystemUnderTest(
-                processes, nodes, directory.resolve("kafka"), kafka.config, client);
+                processes, nodes, directory.resolve("kafka"), kafka.config, client, tls);
     }
 
     /// Checks the free disk space.

@@ -14,7 +14,7 @@ abstract class ClusterScenario implements Callable<Integer> {
 
     @Mixin private CommonBenchmarkOptions common = new CommonBenchmarkOptions();
     @Mixin BenchmarkClusterOptions cluster = new BenchmarkClusterOptions();
-    @Mixin private KafkaBenchmarkOptions kafka = new KafkaBenchmarkOptions();
+    @Mixin KafkaBenchmarkOptions kafka = new KafkaBenchmarkOptions();
 
     private final String name;
 
@@ -38,13 +38,13 @@ abstract class ClusterScenario implements Callable<Integer> {
     public final Integer call() {
         validate();
         try (var session = new BenchmarkSession(common)) {
-            var runner =
-                    new AlternatingRunner(
-                            session,
-                            session.startWeir(BenchmarkClusterOptions.NODES, kafka),
-                            session.startReference(BenchmarkClusterOptions.NODES, kafka));
+            var weir = session.startWeir(BenchmarkClusterOptions.NODES, kafka);
+            var reference =
+                    session.startReference(BenchmarkClusterOptions.NODES, kafka, weir.tls());
+            var runner = new AlternatingRunner(session, weir, reference);
             cluster.warmUp(session, runner);
             var parameters = cluster.toMap(common);
+            parameters.put("tls", kafka.usesTls);
             var result = compare(session, runner, parameters);
             session.print(result.table());
             if (printsIdleUsage()) {

@@ -40,6 +40,13 @@ final class FailoverScenario extends ClusterScenario {
     }
 
     @Override
+    void validate() {
+        if (kafka.usesTls) {
+            throw new ComparisonException("--tls is supported by produce, consume and latency");
+        }
+    }
+
+    @Override
     boolean printsIdleUsage() {
         return false;
     }

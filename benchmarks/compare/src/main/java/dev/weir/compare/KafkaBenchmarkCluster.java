@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -46,11 +47,13 @@ final class KafkaBenchmarkCluster {
     /// Formats and starts the nodes, without waiting for them to be ready.
     ///
     /// @param extraProperties additional `key=value` lines for `server.properties`
+    /// @param tls the certificates, or empty for plaintext
     KafkaBenchmarkCluster(
             ChildProcessManager processManager,
             int nodes,
             Path directory,
-            List<String> extraProperties) {
+            List<String> extraProperties,
+            Optional<SecureClusterFiles> tls) {
         this.processManager = processManager;
         var ports = freePorts(nodes * 2);
         bootstrap =
@@ -75,6 +78,12 @@ final class KafkaBenchmarkCluster {
                                 ports.get(nodes + id - 1),
                                 voters,
                                 data));
+                lines.add(
+                        "listener.security.protocol.map=CONTROLLER:%1$s,BROKER:%1$s"
+                                .formatted(tls.isPresent() ? "SSL" : "PLAINTEXT"));
+                if (tls.isPresent()) {
+                    lines.addAll(tls.get().kafkaServerSettings(id, home));
+                }
                 lines.addAll(extraProperties);
                 Files.write(properties, lines);
                 processManager.run("kafka-format-" + id, formatCommand(properties), Map.of());
@@ -156,12 +165,11 @@ final class KafkaBenchmarkCluster {
                 "process.roles=broker,controller",
                 "node.id=" + id,
                 "controller.quorum.voters=" + voters,
-                "listeners=PLAINTEXT://127.0.0.1:%d,CONTROLLER://127.0.0.1:%d"
+                "listeners=BROKER://127.0.0.1:%d,CONTROLLER://127.0.0.1:%d"
                         .formatted(port, controllerPort),
-                "advertised.listeners=PLAINTEXT://127.0.0.1:" + port,
+                "advertised.listeners=BROKER://127.0.0.1:" + port,
                 "controller.listener.names=CONTROLLER",
-                "listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT",
-                "inter.broker.listener.name=PLAINTEXT",
+                "inter.broker.listener.name=BROKER",
                 "log.dirs=" + data,
                 "auto.create.topics.enable=false",
                 "log.segment.delete.delay.ms=" + DELETE_DELAY_MS,

@@ -39,6 +39,13 @@ final class KafkaBenchmarkOptions {
             })
     private String weirClient = "weir";
 
+    @Option(
+            names = "--tls",
+            description =
+                    "Use mutual TLS for all client and inter-node traffic of both systems, with the"
+                            + " certificates of 'weir cluster init'.")
+    boolean usesTls;
+
     /// Returns whether Weir is also benchmarked with Kafka's clients.
     boolean usesKafkaClientsForWeir() {
         return switch (weirClient.toLowerCase(Locale.ROOT)) {

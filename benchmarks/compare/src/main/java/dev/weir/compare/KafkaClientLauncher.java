@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.compare;
 
+import dev.weir.compare.load.KafkaClientSecurity;
 import dev.weir.compare.load.KafkaConsumeLoadGenerator;
 import dev.weir.compare.load.KafkaLatencyLoadGenerator;
 import dev.weir.compare.load.KafkaProduceLoadGenerator;
 
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Pattern;
 
@@ -15,7 +18,12 @@ import java.util.regex.Pattern;
 /// supports the Kafka protocol.
 ///
 /// @param bootstrap the bootstrap servers
-record KafkaClientLauncher(ChildProcessManager processes, String bootstrap, ClientKind client) {
+/// @param security a properties file with the clients' TLS settings, or empty for plaintext
+record KafkaClientLauncher(
+        ChildProcessManager processes,
+        String bootstrap,
+        ClientKind client,
+        Optional<Path> security) {
 
     /// The programs that generate the load.
     enum ClientKind {
@@ -139,9 +147,15 @@ record KafkaClientLauncher(ChildProcessManager processes, String bootstrap, Clie
     private ChildProcessManager.ProcessResult run(String name, String main, String... arguments) {
         var options = new ArrayList<>(CLIENT_HEAP);
         options.addAll(KafkaBenchmarkCluster.JVM_OPTIONS);
+        security.ifPresent(
+                file -> options.add("-D" + KafkaClientSecurity.FILE_PROPERTY + "=" + file));
         var command = KafkaBenchmarkCluster.javaCommand("log4j2.xml", options);
         command.add(main);
         command.addAll(List.of(arguments));
+        if (main.startsWith("org.apache.kafka.tools.")) {
+            security.ifPresent(
+                    file -> command.addAll(List.of("--command-config", file.toString())));
+        }
         return processes.run(name, command, Map.of());
     }
 }

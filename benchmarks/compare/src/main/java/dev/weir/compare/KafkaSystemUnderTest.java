@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.compare;
 
+import dev.weir.compare.load.KafkaClientSecurity;
+
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -14,6 +16,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
 
@@ -29,22 +32,27 @@ final class KafkaSystemUnderTest implements SystemUnderTest {
     /// Starts a cluster and waits until all brokers have registered.
     ///
     /// @param extraProperties additional lines for `server.properties`
+    /// @param tls the certificates, or empty for plaintext
     KafkaSystemUnderTest(
             ChildProcessManager processes,
             int nodes,
             Path directory,
             List<String> extraProperties,
-            KafkaClientLauncher.ClientKind client) {
+            KafkaClientLauncher.ClientKind client,
+            Optional<SecureClusterFiles> tls) {
         this.processes = processes;
-        this.nodes = new KafkaBenchmarkCluster(processes, nodes, directory, extraProperties);
-        clients = new KafkaClientLauncher(processes, this.nodes.bootstrap(), client);
+        this.nodes = new KafkaBenchmarkCluster(processes, nodes, directory, extraProperties, tls);
+        var security = tls.map(SecureClusterFiles::kafkaClientSettings);
+        clients = new KafkaClientLauncher(processes, this.nodes.bootstrap(), client, security);
         admin =
                 Admin.create(
-                        Map.of(
-                                AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG,
-                                this.nodes.bootstrap(),
-                                AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG,
-                                60_000));
+                        KafkaClientSecurity.addTo(
+                                Map.of(
+                                        AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG,
+                                        this.nodes.bootstrap(),
+                                        AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG,
+                                        60_000),
+                                security));
         WaitUtils.until(
                 "all Kafka nodes registered",
                 () -> {
@@ -64,10 +72,11 @@ final class KafkaSystemUnderTest implements SystemUnderTest {
 
     @Override
     public String describe() {
-        return "Apache Kafka %s, %d nodes, JVM options %s; clients: %s"
+        return "Apache Kafka %s, %d nodes%s, JVM options %s; clients: %s"
                 .formatted(
                         AppInfoParser.getVersion(),
                         nodes.pids().size(),
+                        clients.security().isPresent() ? " with TLS" : "",
                         String.join(" ", KafkaBenchmarkCluster.HEAP_OPTIONS)
                                 + " "
                                 + String.join(" ", KafkaBenchmarkCluster.JVM_OPTIONS),

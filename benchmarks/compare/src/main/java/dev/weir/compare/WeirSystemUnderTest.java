@@ -14,13 +14,14 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 /// Weir as a benchmark target, controlled only through its command line: `weir dev` runs the
-/// cluster and `weir bench` generates the load.
+/// cluster, or `weir cluster init` and `weir server` with TLS, and `weir bench` generates the load.
 final class WeirSystemUnderTest implements SystemUnderTest {
 
     /// The name of the measured build in the results.
@@ -37,6 +38,7 @@ final class WeirSystemUnderTest implements SystemUnderTest {
     private final Map<Integer, Path> configs = new HashMap<>();
     private final List<Path> dataDirectories = new ArrayList<>();
     private final Map<String, String> topicIds = new HashMap<>();
+    private final Optional<SecureClusterFiles> tls;
     private @Nullable KafkaClientLauncher kafka;
 
     /// Starts a cluster and waits until it is ready.
@@ -49,7 +51,8 @@ final class WeirSystemUnderTest implements SystemUnderTest {
             String binary,
             Map<String, String> extraEnvironment,
             int nodes,
-            Path directory) {
+            Path directory,
+            boolean usesTls) {
         this.processes = processes;
         this.name = directory.getFileName().toString();
         this.binary = binary;
@@ -60,6 +63,40 @@ final class WeirSystemUnderTest implements SystemUnderTest {
                         processes
                                 .run("weir-version", List.of(binary, "--version"), extraEnvironment)
                                 .lines());
+        environment = new HashMap<>(extraEnvironment);
+        if (usesTls) {
+            tls =
+                    Optional.of(
+                            SecureClusterFiles.create(
+                                    processes, binary, environment, nodes, directory));
+            startServers(tls.get(), nodes);
+        } else {
+            tls = Optional.empty();
+            startDev(nodes, directory);
+        }
+    }
+
+    private void startServers(SecureClusterFiles files, int nodes) {
+        environment.put("WEIR_PROFILE", files.adminProfile().toString());
+        environment.put("WEIR_BOOTSTRAP", files.bootstrap());
+        for (int id = 1; id <= nodes; id++) {
+            configs.put(id, files.nodeDirectory(id).resolve("weir.properties"));
+            dataDirectories.add(files.nodeDirectory(id).resolve("data"));
+            startServer(id);
+        }
+        run("cluster", "health", "--wait");
+    }
+
+    private void startServer(int id) {
+        var config = configs.get(id);
+        var command = List.of(binary, "server", "--config", config.toString());
+        pids.put(
+                id,
+                processes.start(command, environment, config.resolveSibling("server.log")).pid());
+    }
+
+    private void startDev(int nodes, Path directory) {
+        environment.put("WEIR_PROFILE", "");
         var dev =
                 processes.startPiped(
                         List.of(
@@ -71,7 +108,7 @@ final class WeirSystemUnderTest implements SystemUnderTest {
                                 directory.toString(),
                                 "--base-port",
                                 "0"),
-                        extraEnvironment,
+                        environment,
                         directory.resolveSibling(name + "-dev.err"));
         var ready = readyLine(dev);
         for (var node : ready.get("nodes")) {
@@ -79,14 +116,13 @@ final class WeirSystemUnderTest implements SystemUnderTest {
             configs.put(node.get("id").asInt(), Path.of(node.get("config").asText()));
             dataDirectories.add(Path.of(node.get("dataDir").asText()));
         }
-        environment = new HashMap<>(extraEnvironment);
         environment.put("WEIR_BOOTSTRAP", ready.get("bootstrap").asText());
     }
 
     /// Rebuilds Weir if the sources have changed and starts the resulting binary. It avoids the
     /// `weir` wrapper script, which scans all sources on every invocation.
     static WeirSystemUnderTest buildAndStart(
-            ChildProcessManager processes, int nodes, Path directory) {
+            ChildProcessManager processes, int nodes, Path directory, boolean usesTls) {
         var root = Path.of(System.getProperty("weir.root", ".")).toAbsolutePath();
         processes.run(
                 "weir-build", List.of(root.resolve("weir").toString(), "--version"), Map.of());
@@ -96,13 +132,24 @@ final class WeirSystemUnderTest implements SystemUnderTest {
                 target.resolve("weir").toString(),
                 Map.of("WEIR_CACHE_DIR", target.resolve("unpacked").toString()),
                 nodes,
-                directory);
+                directory,
+                usesTls);
     }
 
     /// Switches this system to Kafka's clients for all later workloads.
     WeirSystemUnderTest withKafkaClients(KafkaClientLauncher.ClientKind client) {
-        kafka = new KafkaClientLauncher(processes, environment.get("WEIR_BOOTSTRAP"), client);
+        kafka =
+                new KafkaClientLauncher(
+                        processes,
+                        bootstrap(),
+                        client,
+                        tls.map(SecureClusterFiles::kafkaClientSettings));
         return this;
+    }
+
+    /// Returns the cluster's certificates, or empty if it uses plaintext.
+    Optional<SecureClusterFiles> tls() {
+        return tls;
     }
 
     @Override
@@ -112,11 +159,12 @@ final class WeirSystemUnderTest implements SystemUnderTest {
 
     @Override
     public String describe() {
-        return "%s (%s), %d nodes%s"
+        return "%s (%s), %d nodes%s%s"
                 .formatted(
                         version,
                         binary,
                         pids.size(),
+                        tls.isPresent() ? " with TLS" : "",
                         kafka == null ? "" : ", loaded by Kafka's clients");
     }
 
@@ -168,11 +216,7 @@ final class WeirSystemUnderTest implements SystemUnderTest {
         int leader = describeTopic(topic).get("partitions").get(0).get("leader").asInt();
         ProcessHandle.of(pids.get(leader)).ifPresent(ProcessHandle::destroyForcibly);
         return () -> {
-            var config = configs.get(leader);
-            var command = List.of(binary, "server", "--config", config.toString());
-            var started =
-                    processes.start(command, environment, config.resolveSibling("server.log"));
-            pids.put(leader, started.pid());
+            startServer(leader);
             awaitInSync(topic);
         };
     }

@@ -7,7 +7,6 @@ import org.apache.kafka.common.TopicPartition;
 
 import java.time.Duration;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -23,7 +22,7 @@ final class KafkaConsumerSetup {
     /// @param group the group id, or empty for none
     static Map<String, Object> config(
             String bootstrap, String group, Map<String, Object> overrides) {
-        var config = new HashMap<>(overrides);
+        var config = KafkaClientSecurity.addTo(overrides);
         config.put(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrap);
         config.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, !group.isEmpty());
         config.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");

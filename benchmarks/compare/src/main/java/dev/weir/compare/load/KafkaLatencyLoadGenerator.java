@@ -73,15 +73,16 @@ public final class KafkaLatencyLoadGenerator {
                                 new ByteBufferDeserializer());
                 var producer =
                         new KafkaProducer<>(
-                                Map.<String, Object>of(
-                                        ProducerConfig.BOOTSTRAP_SERVERS_CONFIG,
-                                        arguments[0],
-                                        ProducerConfig.ACKS_CONFIG,
-                                        "all",
-                                        ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG,
-                                        true,
-                                        ProducerConfig.LINGER_MS_CONFIG,
-                                        0),
+                                KafkaClientSecurity.addTo(
+                                        Map.of(
+                                                ProducerConfig.BOOTSTRAP_SERVERS_CONFIG,
+                                                arguments[0],
+                                                ProducerConfig.ACKS_CONFIG,
+                                                "all",
+                                                ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG,
+                                                true,
+                                                ProducerConfig.LINGER_MS_CONFIG,
+                                                0)),
                                 new ByteArraySerializer(),
                                 new ByteArraySerializer())) {
             KafkaConsumerSetup.startAtEnd(consumer, topic, all, arguments[7]);

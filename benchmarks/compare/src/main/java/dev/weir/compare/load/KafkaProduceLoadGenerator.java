@@ -30,7 +30,7 @@ public final class KafkaProduceLoadGenerator {
         double seconds;
         try (var producer =
                 new KafkaProducer<>(
-                        config(arguments[0]),
+                        KafkaClientSecurity.addTo(config(arguments[0])),
                         new ByteArraySerializer(),
                         new ByteArraySerializer())) {
             producer.partitionsFor(topic);
