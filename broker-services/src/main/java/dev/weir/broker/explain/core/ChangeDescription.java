@@ -26,6 +26,7 @@ import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.RecordsDeleted;
 import dev.weir.metadata.record.ReplicasChanged;
+import dev.weir.metadata.record.SecurityRecord;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
 
@@ -81,7 +82,8 @@ public record ChangeDescription(
                     case RecordsDeleted each -> new ConfigScope.Topic(each.topicId());
                     case ConfigSet each -> each.scope();
                     case ConfigRemoved each -> each.scope();
-                    // The descriptions of other records name only nodes.
+                    // Other records name only nodes, or are ACLs and quotas, which the cluster
+                    // owns.
                     default -> new ConfigScope.Cluster();
                 };
         return switch (scope) {
@@ -129,6 +131,7 @@ public record ChangeDescription(
             case PartitionChanged _ -> PartitionChangeSummary.of(records, change);
             case ReplicasChanged _ -> ReassignmentChangeSummary.of(actor, change);
             case BrokerMembershipChanged changed -> membership(actor, changed, change.before());
+            case SecurityRecord _ -> Optional.of(SecurityChangeSummary.of(actor, change));
             default -> ofNode(first, change.before());
         };
     }
