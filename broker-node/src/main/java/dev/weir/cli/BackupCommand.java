@@ -10,7 +10,7 @@ import java.util.List;
 @Command(
         name = "backup",
         mixinStandardHelpOptions = true,
-        description = "Backs up topics and consumer groups to a directory, and restores them.",
+        description = "Backs up topics, groups, ACLs and quotas to a directory, and restores them.",
         footer = {
             "",
             "Examples:",

@@ -16,7 +16,8 @@ import picocli.CommandLine.Option;
         name = "create",
         description = {
             "Backs up a running cluster to a directory: the topics' configuration, every record at"
-                    + " its offset, and the consumer groups' offsets and configuration.",
+                + " its offset, the consumer groups' offsets and configuration, and the ACLs and"
+                + " quotas. It does not back up passwords.",
             "If the directory holds a backup of this cluster, only new records are added, and"
                 + " records that the cluster has deleted are dropped. The command can be stopped or"
                 + " killed at any time: the previous backup stays intact, and the next run resumes."
@@ -46,14 +47,14 @@ final class BackupCreateCommand extends ClientCommand {
                 var progress = new BackupProgressPrinter(err())) {
             result =
                     new BackupCreator(client, directory, options.retryTimeout(), progress)
-                            .run(options.filter(), prunes);
+                            .run(options.filter(), prunes, options.skipsSecurity());
         }
         var manifest = result.manifest();
         long topics = manifest.topics().stream().filter(each -> !each.isFormer()).count();
         long sizeBytes = manifest.topics().stream().mapToLong(TopicBackup::sizeBytes).sum();
         if (isJsonOutput()) {
             out().println(
-                            JsonBuilder.object()
+                            SecurityBackupText.json(manifest.security())
                                     .put("run", manifest.run())
                                     .put("topics", topics)
                                     .put("formerTopics", manifest.topics().size() - topics)
@@ -61,6 +62,7 @@ final class BackupCreateCommand extends ClientCommand {
                                     .put("sizeBytes", sizeBytes)
                                     .put("copiedBytes", result.copiedBytes()));
         } else {
+            SecurityBackupText.print(out(), manifest.security());
             out().println(
                             "backup complete (run: %d, topics: %d, groups: %d, size: %s, copied in this run: %s)"
                                     .formatted(

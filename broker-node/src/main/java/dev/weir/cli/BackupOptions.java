@@ -41,6 +41,15 @@ final class BackupOptions {
                             + " ${DEFAULT-VALUE}.")
     private long retryTimeoutMs;
 
+    @Option(
+            names = "--skip-security",
+            description = "Leave out the ACLs and quotas, which need permissions on the cluster.")
+    private boolean skipsSecurity;
+
+    boolean skipsSecurity() {
+        return skipsSecurity;
+    }
+
     Path directory() {
         return directory;
     }

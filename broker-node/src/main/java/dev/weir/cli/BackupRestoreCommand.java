@@ -24,8 +24,8 @@ import java.util.TreeMap;
         name = "restore",
         description = {
             "Restores a backup into a running cluster: the topics with their configuration, every"
-                    + " record at its original offset, and the consumer groups' offsets and"
-                    + " configuration.",
+                    + " record at its original offset, the consumer groups' offsets and"
+                    + " configuration, and the ACLs and quotas.",
             "It verifies the backup before it changes anything. The topics must be missing or"
                     + " empty, and the groups must have no members. The command can be stopped or"
                     + " killed at any time, and resumes when run again."
@@ -72,7 +72,8 @@ final class BackupRestoreCommand extends ClientCommand {
                         options.filter(),
                         replicationFactor == null ? 0 : replicationFactor,
                         configs,
-                        options.retryTimeout());
+                        options.retryTimeout(),
+                        options.skipsSecurity());
         RestorePlan plan;
         long writtenBytes;
         try (var directory = BackupDirectory.openForReading(options.directory());
@@ -87,7 +88,7 @@ final class BackupRestoreCommand extends ClientCommand {
         }
         if (isJsonOutput()) {
             out().println(
-                            JsonBuilder.object()
+                            SecurityBackupText.json(plan.security())
                                     .put("dryRun", isDryRun)
                                     .put(
                                             "topics",
@@ -126,6 +127,7 @@ final class BackupRestoreCommand extends ClientCommand {
                     action(topic));
         }
         table.print(out());
+        SecurityBackupText.print(out(), plan.security());
         out().flush();
     }
 

@@ -55,7 +55,7 @@ final class BackupVerifyCommand implements Callable<Integer> {
         var out = spec.commandLine().getOut();
         if (output.isJson()) {
             out.println(
-                    JsonBuilder.object()
+                    SecurityBackupText.json(manifest.security())
                             .put("clusterId", manifest.clusterId())
                             .put("run", manifest.run())
                             .put("createdAtMs", manifest.createdAtMs())
@@ -86,6 +86,7 @@ final class BackupVerifyCommand implements Callable<Integer> {
                     Instant.ofEpochMilli(topic.capturedAtMs()).truncatedTo(ChronoUnit.SECONDS));
         }
         table.print(out);
+        SecurityBackupText.print(out, manifest.security());
         out.println(
                 "the backup is intact (cluster: %s, run: %d, groups: %d)"
                         .formatted(manifest.clusterId(), manifest.run(), manifest.groups().size()));

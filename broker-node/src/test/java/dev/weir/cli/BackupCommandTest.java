@@ -533,9 +533,9 @@ class BackupCommandTest {
         assertRefused(() -> restore(""), "missing");
         restore("--exclude damaged").succeeded();
         Files.write(
-                backup.resolve("backup.manifest"), ChecksummedFrame.encode("BKUP", 2, new byte[1]));
-        assertRefused(() -> restore(""), "has backup format 2");
-        assertRefused(() -> create("--topic damaged*"), "has backup format 2");
+                backup.resolve("backup.manifest"), ChecksummedFrame.encode("BKUP", 3, new byte[1]));
+        assertRefused(() -> restore(""), "has backup format 3");
+        assertRefused(() -> create("--topic damaged*"), "has backup format 3");
     }
 
     @Test
@@ -711,7 +711,8 @@ class BackupCommandTest {
                                     new TopicFilter(List.of(), List.of()),
                                     0,
                                     Map.of(),
-                                    Duration.ofSeconds(30)),
+                                    Duration.ofSeconds(30),
+                                    false),
                             new BackupProgressPrinter(new PrintWriter(new StringWriter())));
             restorer.restore(restorer.plan());
             return false;

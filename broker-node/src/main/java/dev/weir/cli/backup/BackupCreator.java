@@ -3,6 +3,7 @@ package dev.weir.cli.backup;
 
 import dev.weir.cli.backup.core.BackupManifest;
 import dev.weir.cli.backup.core.PartitionBackup;
+import dev.weir.cli.backup.core.SecurityBackup;
 import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.cli.copy.CommittedOffset;
 import dev.weir.cli.copy.GroupOffsets;
@@ -15,6 +16,8 @@ import dev.weir.client.ReplicaUsage;
 import dev.weir.client.TopicListing;
 import dev.weir.client.WeirClient;
 import dev.weir.metadata.config.ConfigKeys;
+
+import org.jspecify.annotations.Nullable;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -94,9 +97,10 @@ public final class BackupCreator {
     /// Runs the backup. It is durable on return.
     ///
     /// @param prunes whether to drop the former versions of the selected topics
+    /// @param skipsSecurity whether to leave the backup's ACLs and quotas as they are
     /// @throws BackupException if the run fails; the previous backup is then intact, and the next
     ///   run resumes
-    public Result run(TopicFilter filter, boolean prunes) {
+    public Result run(TopicFilter filter, boolean prunes, boolean skipsSecurity) {
         var clusterId = admin.serverInfo().clusterId();
         var previous = directory.manifest().orElse(BackupManifest.empty(clusterId));
         var resumed =
@@ -115,6 +119,7 @@ public final class BackupCreator {
                     "%s holds a backup of cluster %s, but this is cluster %s: specify another directory"
                             .formatted(directory.root(), resumed.clusterId(), clusterId));
         }
+        var security = readSecurity(skipsSecurity);
         createTasks(select(filter, previous), previous, resumed);
         var groups = readGroupOffsets(previous);
         var groupConfigs = readGroupConfigs();
@@ -125,7 +130,12 @@ public final class BackupCreator {
         var manifest =
                 previous.updatedBy(
                         new BackupManifest(
-                                clusterId, resumed.run(), startedAtMs, topics, groupConfigs),
+                                clusterId,
+                                resumed.run(),
+                                startedAtMs,
+                                topics,
+                                groupConfigs,
+                                security),
                         filter,
                         prunes);
         directory.commit(manifest);
@@ -137,6 +147,18 @@ public final class BackupCreator {
             }
         }
         return new Result(manifest, copiedBytes());
+    }
+
+    private @Nullable SecurityBackup readSecurity(boolean isSkipped) {
+        var copier = new SecurityCopier(admin, retrier);
+        var security = isSkipped ? null : copier.read();
+        copier.restrictedUser()
+                .ifPresent(
+                        user ->
+                                listener.onWarning(
+                                        "user %s is not a super user: the backup has only the topics and groups that it may describe"
+                                                .formatted(user)));
+        return security;
     }
 
     private List<TopicListing> select(TopicFilter filter, BackupManifest previous) {

@@ -98,6 +98,8 @@ public final class BackupRestorer {
             listener.onProgress("configuring topic " + topic.backup().name());
             retrier.run("configure topic " + topic.backup().name(), () -> finish(topic));
         }
+        // Any earlier, the quotas would slow down the restore itself.
+        new SecurityCopier(admin, retrier).write(plan.security());
         retrier.run(
                 "mark the restore as complete",
                 () ->

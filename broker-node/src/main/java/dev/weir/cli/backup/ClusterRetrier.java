@@ -18,11 +18,25 @@ final class ClusterRetrier {
 
     private final Duration timeout;
     private final BackupListener listener;
+    private final String remedy;
 
     /// @param timeout how long an operation may keep failing without progress
     ClusterRetrier(Duration timeout, BackupListener listener) {
+        this(
+                timeout,
+                listener,
+                "correct this and run the command again, or skip the topic with --exclude");
+    }
+
+    private ClusterRetrier(Duration timeout, BackupListener listener, String remedy) {
         this.timeout = timeout;
         this.listener = listener;
+        this.remedy = remedy;
+    }
+
+    /// Returns a retrier whose errors end with another remedy.
+    ClusterRetrier withRemedy(String other) {
+        return new ClusterRetrier(timeout, listener, other);
     }
 
     /// Returns the result of the first successful attempt.
@@ -68,11 +82,7 @@ final class ClusterRetrier {
                         || Thread.currentThread().isInterrupted()
                         || Duration.ofNanos(System.nanoTime() - progressNs).compareTo(timeout)
                                 >= 0) {
-                    throw new BackupException(
-                            failure
-                                    + ": correct this and run the command again, or skip the topic"
-                                    + " with --exclude",
-                            e);
+                    throw new BackupException(failure + ": " + remedy, e);
                 }
                 listener.onRetry(failure);
                 LockSupport.parkNanos(backoffNs);

@@ -18,7 +18,11 @@ final class ManifestCodec {
     private static final String KIND = "BKUP";
 
     /// The format version of the whole backup, including its segment files.
-    private static final int VERSION = 1;
+    private static final int VERSION = 2;
+
+    /// The version of a backup without ACLs and quotas. Older releases can read it, and refuse a
+    /// backup whose ACLs they would drop.
+    private static final int VERSION_WITHOUT_SECURITY = 1;
 
     private static final Gson GSON = new GsonBuilder().disableHtmlEscaping().create();
 
@@ -31,7 +35,11 @@ final class ManifestCodec {
                     "the manifest would have %d bytes, and the limit is %d: back up the topics into several directories with --topic"
                             .formatted(json.length, ChecksummedFrame.MAX_PAYLOAD_BYTES));
         }
-        return ChecksummedFrame.encode(KIND, VERSION, json);
+        var security = manifest.security();
+        return ChecksummedFrame.encode(
+                KIND,
+                security == null || security.isEmpty() ? VERSION_WITHOUT_SECURITY : VERSION,
+                json);
     }
 
     /// Decodes the contents of `file`.

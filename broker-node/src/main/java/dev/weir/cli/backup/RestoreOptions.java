@@ -12,8 +12,10 @@ import java.util.Map;
 /// @param replicationFactor the replication factor of all new topics, or 0 for that in the backup
 /// @param configs configuration values that replace those in the backup, for all selected topics
 /// @param retryTimeout how long the cluster may fail an operation before the restore fails
+/// @param skipsSecurity whether to leave out the ACLs and quotas
 public record RestoreOptions(
         TopicFilter filter,
         int replicationFactor,
         Map<String, String> configs,
-        Duration retryTimeout) {}
+        Duration retryTimeout,
+        boolean skipsSecurity) {}

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.backup;
 
+import dev.weir.cli.backup.core.SecurityBackup;
 import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.record.RecordBatchFormat;
@@ -15,7 +16,11 @@ import java.util.TreeSet;
 ///
 /// @param topics sorted by name
 /// @param groupConfigs the configuration overrides to set, by group
-public record RestorePlan(List<Topic> topics, Map<String, Map<String, String>> groupConfigs) {
+/// @param security the ACLs to add and the quotas to set
+public record RestorePlan(
+        List<Topic> topics,
+        Map<String, Map<String, String>> groupConfigs,
+        SecurityBackup security) {
 
     /// The way in which a topic is restored.
     public enum Action {

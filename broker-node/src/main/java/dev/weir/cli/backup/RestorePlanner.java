@@ -3,6 +3,7 @@ package dev.weir.cli.backup;
 
 import dev.weir.cli.backup.RestorePlan.Action;
 import dev.weir.cli.backup.core.BackupManifest;
+import dev.weir.cli.backup.core.SecurityBackup;
 import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.client.Admin;
 import dev.weir.client.ClientException;
@@ -95,7 +96,23 @@ final class RestorePlanner {
         requireInactiveGroups(planned);
         RestoreSpaceCheck.requireSpace(
                 planned, retrier.call("read the free disk space", admin::describeNodes));
-        return new RestorePlan(planned, groupConfigs);
+        return new RestorePlan(planned, groupConfigs, planSecurity(manifest));
+    }
+
+    /// A restore of single topics leaves out ACLs and quotas, because it would bring back those
+    /// that were deleted since the backup.
+    private SecurityBackup planSecurity(BackupManifest manifest) {
+        var security = manifest.security();
+        if (security == null || security.isEmpty() || options.skipsSecurity()) {
+            return SecurityBackup.EMPTY;
+        }
+        if (!options.filter().included().isEmpty()) {
+            warnings.add("the backup's ACLs and quotas are restored only without --topic");
+            return SecurityBackup.EMPTY;
+        }
+        new SecurityCopier(admin, retrier).requireWritable(security);
+        warnings.add("a backup has no passwords: create users with 'weir user create'");
+        return security;
     }
 
     /// Returns the warnings that [#plan] has collected.

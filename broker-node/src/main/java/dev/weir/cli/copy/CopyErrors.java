@@ -13,6 +13,7 @@ public final class CopyErrors {
                     "CLIENT_UNUSABLE",
                     "CORRUPT_BATCH",
                     "DECOMPRESSED_SIZE_EXCEEDED",
+                    "FEATURE_LEVEL_TOO_LOW",
                     "GROUP_NOT_EMPTY",
                     "HANDSHAKE_FAILED",
                     "INVALID_CONFIG",
@@ -23,6 +24,7 @@ public final class CopyErrors {
                     "PARTITION_LIMIT",
                     "STORED_BATCH_CORRUPT",
                     "UNAUTHENTICATED",
+                    "UNIMPLEMENTED",
                     "UNSUPPORTED");
 
     private CopyErrors() {}

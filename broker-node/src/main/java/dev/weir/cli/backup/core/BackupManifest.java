@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.backup.core;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -20,12 +22,23 @@ import java.util.stream.Collectors;
 /// @param createdAtMs the start of the last run, in milliseconds since the Unix epoch
 /// @param topics the current and former versions of the topics, sorted by name and run
 /// @param groupConfigs the configuration overrides of consumer groups, by group
+/// @param security the ACLs and quotas; null if no run has read them
 public record BackupManifest(
         String clusterId,
         int run,
         long createdAtMs,
         List<TopicBackup> topics,
-        Map<String, Map<String, String>> groupConfigs) {
+        Map<String, Map<String, String>> groupConfigs,
+        @Nullable SecurityBackup security) {
+    /// Creates a manifest without ACLs and quotas.
+    public BackupManifest(
+            String clusterId,
+            int run,
+            long createdAtMs,
+            List<TopicBackup> topics,
+            Map<String, Map<String, String>> groupConfigs) {
+        this(clusterId, run, createdAtMs, topics, groupConfigs, null);
+    }
 
     public BackupManifest {
         topics =
@@ -70,7 +83,7 @@ public record BackupManifest(
     /// cluster, or whose log has diverged, is kept as a former version, because the backup may hold
     /// the only copy of its records.
     ///
-    /// @param result the topics that the run copied
+    /// @param result the topics that the run copied, and the ACLs and quotas unless it skipped them
     /// @param isSelected whether the run covered a topic name
     /// @param prunes whether to drop the versions of the selected topics that were already former
     ///   before the run
@@ -87,6 +100,11 @@ public record BackupManifest(
             }
         }
         return new BackupManifest(
-                clusterId, result.run, result.createdAtMs, all, result.groupConfigs);
+                clusterId,
+                result.run,
+                result.createdAtMs,
+                all,
+                result.groupConfigs,
+                result.security == null ? security : result.security);
     }
 }
