@@ -221,6 +221,9 @@ abstract class ClientCommand implements Callable<Integer> {
                             ": the topic was deleted, and possibly recreated, while the command"
                                     + " ran: run the command again to use the current topic of that"
                                     + " name";
+                    case "UNKNOWN_USER" ->
+                            ": 'weir user list' lists the users that have a password";
+                    case "USER_EXISTS" -> ": 'weir user set-password' changes the password";
                     case "UNKNOWN_GROUP" -> ": 'weir group list' lists the groups";
                     case "GROUP_NOT_EMPTY" -> ": 'weir group describe' lists the members";
                     case "DELETION_NOT_CONFIRMED" ->

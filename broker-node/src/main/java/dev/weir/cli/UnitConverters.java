@@ -36,6 +36,14 @@ final class UnitConverters {
         }
     }
 
+    /// Converts to a `long` number of bytes.
+    static final class LongBytes implements ITypeConverter<Long> {
+        @Override
+        public Long convert(String text) {
+            return parse(ConfigUnit.BYTES, text);
+        }
+    }
+
     private static int parseInt(ConfigUnit unit, String text) {
         long value = parse(unit, text);
         if (value != (int) value) {
