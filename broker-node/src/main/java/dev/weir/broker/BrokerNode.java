@@ -3,6 +3,7 @@ package dev.weir.broker;
 
 import dev.weir.broker.ShutdownSequence.Component;
 import dev.weir.broker.admin.RetentionWarningMonitor;
+import dev.weir.broker.audit.AuditRecorder;
 import dev.weir.broker.catalog.ServerIdentity;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
@@ -29,6 +30,7 @@ import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metadata.ProducerIdAllocator;
 import dev.weir.broker.metadata.ReplicaAssignmentApplier;
 import dev.weir.broker.metadata.TopicDefaultsReporter;
+import dev.weir.broker.metrics.NodeMetric;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.NodeChannels;
@@ -38,7 +40,6 @@ import dev.weir.broker.problem.NodeProblemRegistry;
 import dev.weir.broker.problem.RejectedRegistrationReporter;
 import dev.weir.broker.replication.DeferredReplicaLinks;
 import dev.weir.broker.replication.ReplicationTransport;
-import dev.weir.broker.security.AuditLog;
 import dev.weir.broker.security.Authenticator;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.authn.AuthenticationService;
@@ -95,6 +96,8 @@ public final class BrokerNode implements AutoCloseable {
     /// transfers.
     private static final long CONTROLLED_SHUTDOWN_GRACE_MS = 1_000;
 
+    private static final long AUDIT_FLUSH_TIMEOUT_MS = 500;
+
     private final BrokerConfig config;
     private final HaltCallback halt;
     private final Authenticator authenticator;
@@ -103,7 +106,7 @@ public final class BrokerNode implements AutoCloseable {
     /// The node's certificates; null without `tls.dir`.
     private final @Nullable NodeTls tls;
 
-    private final AuditLog audit = AuditLog.NONE;
+    private final AuditRecorder audit;
     private final NodeReadiness state = new NodeReadiness();
     private final NodeMetrics metrics = new NodeMetrics();
     private final AppliedOffsetTracker assignedOffset = new AppliedOffsetTracker();
@@ -128,6 +131,7 @@ public final class BrokerNode implements AutoCloseable {
         this.authorizer = authorizer;
         this.config = config;
         this.halt = halt;
+        this.audit = new AuditRecorder(config.nodeId());
         this.tls = config.find(BrokerConfigKey.TLS_DIR) == null ? null : NodeTls.load(config);
         this.budgets = ServiceWiring.Budgets.of(MemoryLimits.of(config));
     }
@@ -219,9 +223,11 @@ public final class BrokerNode implements AutoCloseable {
         }
         LOG.info("stopping");
         required(server).setServing(false);
+        audit.flush(AUDIT_FLUSH_TIMEOUT_MS);
         transferLeaderships();
         required(services).streams().stopAll();
         required(server).stop(config.get(BrokerConfigKey.SHUTDOWN_DRAIN_MS));
+        audit.close();
         shutdown.closeAll();
         LOG.info("stopped");
     }
@@ -281,6 +287,8 @@ public final class BrokerNode implements AutoCloseable {
                         peerChannels(metadata.channels(), replication),
                         stallMonitor);
         shutdown.add(Component.SERVICES, services::close);
+        audit.start(services.auditWriter());
+        metrics.count(NodeMetric.AUDIT_DROPPED, audit::droppedEvents);
         NodeGauges.registerBudgets(metrics, services.budgets());
         shutdown.add(Component.PEER_NAMES, PeerDnsPrefetcher.start(source));
         var incarnationWatcher = new IncarnationWatcher(loop, replication::updateIncarnations);

@@ -7,6 +7,9 @@ import dev.weir.broker.admin.EffectiveConfigs;
 import dev.weir.broker.admin.NodeStorageService;
 import dev.weir.broker.admin.RetentionChangeGuard;
 import dev.weir.broker.admin.SalvageService;
+import dev.weir.broker.audit.AuditRecorder;
+import dev.weir.broker.audit.AuditService;
+import dev.weir.broker.audit.AuditTopic;
 import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.catalog.NodeInfoService;
 import dev.weir.broker.catalog.QuorumProgressService;
@@ -36,6 +39,7 @@ import dev.weir.broker.grpc.produce.GrpcProduceDependencies;
 import dev.weir.broker.grpc.produce.ProduceGrpcHandler;
 import dev.weir.broker.grpc.produce.ProduceRequestDispatcher;
 import dev.weir.broker.grpc.produce.ProtoRecordBatchEncoder;
+import dev.weir.broker.grpc.status.AuditGrpcHandler;
 import dev.weir.broker.grpc.status.ClusterStatusGrpcHandler;
 import dev.weir.broker.kafka.KafkaAdapter;
 import dev.weir.broker.kafka.KafkaListenerContext;
@@ -136,6 +140,7 @@ public final class ServiceWiring implements AutoCloseable {
     private final AdminServices adminServices;
     private final KafkaAdapterFactory kafkaFactory;
     private final NodeMetrics metrics;
+    private final AuditTopic auditTopic;
 
     /// The node components that the services depend on.
     ///
@@ -260,6 +265,9 @@ public final class ServiceWiring implements AutoCloseable {
         var clusterStatus = wireStatus(groups.router());
         var submitter =
                 new CommandSubmitter(dependencies.metadata(), dependencies.assignedOffset());
+        auditTopic = new AuditTopic(nodeId, submitter, produce);
+        var audit = new AuditService(dependencies.metadata(), access, fetch, resources);
+        services.add(new AuditGrpcHandler(audit, calls("status")).bindService());
         var reassignments = wireReassignments(submitter, clusterStatus.incidents());
         wireAdmin(submitter, clusterStatus.statusService(), reassignments);
 
@@ -491,6 +499,10 @@ public final class ServiceWiring implements AutoCloseable {
                         access,
                         resources,
                         loops.channelType()));
+    }
+
+    AuditRecorder.Writer auditWriter() {
+        return new AuditRecorder.Writer(auditTopic::append, LeaderRouter.Scheduler.of(timers));
     }
 
     MetadataReadService metadataReads() {

@@ -35,6 +35,7 @@ final class ClusterCommand extends Subcommand.Group {
                 new Subcommand("quorum", Quorum::new),
                 new Subcommand("metadata", Metadata::new),
                 new Subcommand("history", HistoryCommand::new),
+                new Subcommand("audit", AuditCommand::new),
                 new Subcommand("voters", VoterCommands.Voters::new),
                 new Subcommand("replace-voter", VoterCommands.ReplaceVoter::new),
                 new Subcommand("add-voter", ClusterAdminCommands.AddVoter::new),

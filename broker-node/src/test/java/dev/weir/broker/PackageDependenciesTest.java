@@ -65,13 +65,14 @@ class PackageDependenciesTest {
                     "catalog: admin coordinator error group limits metadata net security GRPC",
                     "gateway: coordinator error group limits metrics net routing security",
                     "resend: error fetch",
+                    "audit: admin coordinator error fetch limits metadata produce routing security",
                     "explain: admin coordinator error group metadata net routing security GRPC",
                     "status: admin error explain group limits metadata metrics net problem routing"
                             + " security GRPC",
                     "health: admin explain group metadata problem security status",
                     "reassignment: admin error explain metadata net security status GRPC",
                     // Protocol adapters.
-                    "grpc: admin catalog config coordinator error explain fetch group health limits"
+                    "grpc: admin audit catalog config coordinator error explain fetch group health limits"
                             + " metadata metrics net problem produce reassignment routing security"
                             + " status tls GRPC",
                     "console: catalog error fetch limits metadata net resend security GRPC",

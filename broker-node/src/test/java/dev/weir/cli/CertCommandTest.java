@@ -158,7 +158,7 @@ class CertCommandTest {
                 "a_b | neither an IP address nor a DNS name",
                 "10.0.1 | neither an IP address nor a DNS name",
                 "0.0.0.0 | is a wildcard",
-                "*.example | is a wildcard",
+                "*.example | invalid character",
                 "::1 | put an IPv6 address in brackets",
                 "1=a,1=b | has the id or a port of node 1",
                 "a:9400,a:9403 | has the id or a port of node 1",

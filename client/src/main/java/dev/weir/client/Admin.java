@@ -8,6 +8,7 @@ import dev.weir.api.v1.AlterConfigsRequest;
 import dev.weir.api.v1.AlterConfigsResponse;
 import dev.weir.api.v1.AlterTopicRequest;
 import dev.weir.api.v1.AlterVotersRequest;
+import dev.weir.api.v1.AuditServiceGrpc;
 import dev.weir.api.v1.ClusterStatusServiceGrpc;
 import dev.weir.api.v1.CommitOffsetsRequest;
 import dev.weir.api.v1.CreateTopicRequest;
@@ -42,6 +43,8 @@ import dev.weir.api.v1.GroupOffset;
 import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.api.v1.GroupServiceGrpc.GroupServiceBlockingStub;
 import dev.weir.api.v1.HistoryEntry;
+import dev.weir.api.v1.ListAuditEventsRequest;
+import dev.weir.api.v1.ListAuditEventsResponse;
 import dev.weir.api.v1.ListChangesRequest;
 import dev.weir.api.v1.ListGroupsRequest;
 import dev.weir.api.v1.ListTopicsRequest;
@@ -545,6 +548,14 @@ public final class Admin {
                         ClusterStatusServiceGrpc::newBlockingStub,
                         stub -> stub.listChanges(request))
                 .getChangesList();
+    }
+
+    /// Returns one page of the logins and denied requests of all nodes, newest first.
+    ///
+    /// @throws ClientException.Rejected with `ACL_DENIED` without `READ` on the topic
+    ///   `__weir_audit`
+    public ListAuditEventsResponse listAuditEvents(ListAuditEventsRequest request) {
+        return rpc.query(AuditServiceGrpc::newBlockingStub, stub -> stub.listAuditEvents(request));
     }
 
     /// Returns the identity and limits of the node that serves the request.

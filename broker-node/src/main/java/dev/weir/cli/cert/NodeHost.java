@@ -71,7 +71,7 @@ public record NodeHost(int nodeId, HostPort address) {
         while (match.group(3) == null && others.stream().anyMatch(node::sharesPortsWith)) {
             node = new NodeHost(nodeId, new HostPort(host, node.address.port() + PORT_STEP));
         }
-        if (node.address(Listener.CONSOLE).isWildcard() || host.startsWith("*")) {
+        if (node.address(Listener.CONSOLE).isWildcard()) {
             throw new IllegalArgumentException(
                     "'"
                             + entry

@@ -46,7 +46,8 @@ public record CoordinatorTopic(String name, int partitionCount, Map<String, Stri
                 : partitions.getFirst().replicationFactor();
     }
 
-    private static int initialReplicationFactor(ClusterImage image) {
+    /// Returns the replication factor with which an internal topic is created.
+    public static int initialReplicationFactor(ClusterImage image) {
         return Math.clamp(
                 image.brokers().assignable().size(),
                 1,

@@ -147,6 +147,11 @@ public enum NodeMetric {
             "counter",
             "Kafka protocol requests, by `request`: the Kafka API name in lower case, such as"
                     + " `produce` or `fetch`."),
+    AUDIT_DROPPED(
+            "weir_audit_dropped_events_total",
+            "counter",
+            "Logins and denials that are missing from the audit log, because too many were waiting"
+                    + " to be written."),
     KAFKA_CLOSED(
             "weir_kafka_closed_connections_total",
             "counter",

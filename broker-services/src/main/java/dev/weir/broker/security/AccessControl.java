@@ -185,7 +185,7 @@ public final class AccessControl {
                             resolveByName(image, name, caller, operation);
                     case RequestedTopic.ById(var id) -> resolveById(image, id, caller, operation);
                 };
-        if (isReadOnly(topic, operation)) {
+        if (isReadOnly(topic, caller, operation)) {
             throw new ApiException(TopicErrors.internal(topic.name()));
         }
         return topic;
@@ -200,12 +200,16 @@ public final class AccessControl {
                     case RequestedTopic.ById(var id) -> image.topics().topic(id);
                 };
         return topic.filter(
-                found -> allows(caller, operation, found.name()) && !isReadOnly(found, operation));
+                found ->
+                        allows(caller, operation, found.name())
+                                && !isReadOnly(found, caller, operation));
     }
 
-    private static boolean isReadOnly(TopicImage topic, Operation operation) {
+    private static boolean isReadOnly(
+            TopicImage topic, RequestContext caller, Operation operation) {
         return MODIFYING_OPERATIONS.contains(operation)
-                && TopicNameValidator.isInternal(topic.name());
+                && TopicNameValidator.isInternal(topic.name())
+                && !(caller.principal() instanceof Principal.Node);
     }
 
     private TopicImage resolveById(

@@ -9,7 +9,7 @@ package dev.weir.broker.security;
 /// @param host the client's IP address, or empty if it has none
 /// @param protocol the client's protocol, such as `grpc`, `kafka` or `console`
 /// @param action for a login, the mechanism, such as `certificate` or `SCRAM-SHA-256`; for a
-///   denial, the operation and resource, such as `WRITE topic 'orders'`
+///   denial, the operation and resource, such as `WRITE topic "orders"`
 /// @param cause the reason for a failed login; otherwise empty
 public record AuditEvent(
         Type type, String principal, String host, String protocol, String action, String cause) {

@@ -11,10 +11,13 @@ public final class TopicNameValidator {
     /// characters.
     public static final int MAX_LENGTH = 249;
 
-    /// The topics that Kafka clients also treat as internal. Other names may start with `__`,
-    /// because connectors create such topics.
+    /// The internal topic that stores the audit log.
+    public static final String AUDIT_TOPIC = "__weir_audit";
+
+    /// The audit log and the topics that Kafka clients also treat as internal. Other names may
+    /// start with `__`, because connectors create such topics.
     private static final Set<String> INTERNAL =
-            Set.of("__consumer_offsets", "__transaction_state", "__share_group_state");
+            Set.of("__consumer_offsets", "__transaction_state", "__share_group_state", AUDIT_TOPIC);
 
     private TopicNameValidator() {}
 

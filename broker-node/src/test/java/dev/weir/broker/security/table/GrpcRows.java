@@ -10,6 +10,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 
 import dev.weir.api.v1.AdminServiceGrpc;
+import dev.weir.api.v1.AuditServiceGrpc;
 import dev.weir.api.v1.ClusterStatusServiceGrpc;
 import dev.weir.api.v1.ExplainServiceGrpc;
 import dev.weir.api.v1.FetchServiceGrpc;
@@ -104,6 +105,7 @@ record GrpcRows(SecretTopicCluster cluster) {
 
     private List<Row> clusterStatus() {
         return rows(
+                request(AuditServiceGrpc.getListAuditEventsMethod(), ""),
                 request(ClusterStatusServiceGrpc.getDescribeNodesMethod(), ""),
                 request(ClusterStatusServiceGrpc.getSearchTopicsMethod(), "").with(LISTS_TOPICS),
                 request(ClusterStatusServiceGrpc.getSearchTopicsMethod(), "name_contains: 'secr'")

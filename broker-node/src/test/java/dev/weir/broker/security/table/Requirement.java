@@ -22,14 +22,16 @@ record Requirement(
         String api, String variant, String selector, List<List<Permission>> needs, String note) {
 
     /// An operation on a type of resource.
-    record Permission(AclOperation operation, AclResourceType type) {
+///
+/// @param name the resource that an ACL must name; `*` for the resources of the request
+    record Permission(AclOperation operation, AclResourceType type, String name) {
 
         /// Parses text such as `READ topic`.
         static Permission of(String text) {
             var words = text.split(" ", -1);
             return new Permission(
                     AclOperation.valueOf(words[0]),
-                    AclResourceType.valueOf(words[1].toUpperCase(Locale.ROOT)));
+                    AclResourceType.valueOf(words[1].toUpperCase(Locale.ROOT)), words.length > 2 ? words[2] : Acl.WILDCARD);
         }
 
         /// Returns the user's ACL for all resources of the type.
@@ -41,12 +43,12 @@ record Requirement(
                                     permission,
                                     operation,
                                     type,
-                                    type == AclResourceType.CLUSTER ? "" : " *"));
+                                    type == AclResourceType.CLUSTER ? "" : " " + name));
         }
 
         @Override
         public String toString() {
-            return "`" + operation + "` " + type.name().toLowerCase(Locale.ROOT).replace('_', ' ');
+            return "`" + operation + "` " + type.name().toLowerCase(Locale.ROOT).replace('_', ' ') + (name.equals(Acl.WILDCARD) ? "" : " `" + name + "`");
         }
     }
 

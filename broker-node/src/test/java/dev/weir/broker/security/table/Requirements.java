@@ -92,7 +92,8 @@ final class Requirements {
                         .note(
                                 "Lists only changes of topics and groups with `DESCRIBE`, including"
                                     + " changes of their configuration."),
-                grpc("ExplainService/ExplainPartition", "DESCRIBE topic"),
+                grpc("AuditService/ListAuditEvents", "READ topic __weir_audit").note("An ACL for `*` does not allow it."),
+grpc("ExplainService/ExplainPartition", "DESCRIBE topic"),
                 grpc("ExplainService/ExplainRecord", "DESCRIBE topic"),
                 grpc("ExplainService/ExplainGroup", "DESCRIBE group").note(VISIBLE_TOPICS),
                 grpc("ExplainService/ExplainCluster", "DESCRIBE cluster").note(VISIBLE_TOPICS));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security.core;
 
+import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.security.Acl;
 import dev.weir.metadata.security.AclOperation;
 import dev.weir.metadata.security.AclPatternType;
@@ -32,8 +33,22 @@ public record AclEvaluator(NavigableSet<Acl> acls, String user, String host) {
     private static final String SUCCESSOR = "\0";
 
     /// Returns whether the user may perform `operation` on a resource.
+    ///
+    /// Unlike in Kafka, the wildcard allows only `DESCRIBE` on the audit topic. Otherwise every
+    /// application that reads all topics would see all logins, and the names of topics denied to
+    /// it.
     public boolean allows(AclOperation operation, AclResourceType type, String name) {
-        return decide(operation, type, name, acl -> acl.covers(name)) == AclPermission.ALLOW;
+        boolean needsName =
+                type == AclResourceType.TOPIC
+                        && operation != AclOperation.DESCRIBE
+                        && name.equals(TopicNameValidator.AUDIT_TOPIC);
+        Predicate<Acl> covers =
+                acl ->
+                        acl.covers(name)
+                                && !(needsName
+                                        && acl.permission() == AclPermission.ALLOW
+                                        && acl.resourceName().equals(Acl.WILDCARD));
+        return decide(operation, type, name, covers) == AclPermission.ALLOW;
     }
 
     /// Returns whether the user may perform `operation` on some resource of a type, which need not
