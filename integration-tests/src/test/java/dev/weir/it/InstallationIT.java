@@ -63,22 +63,43 @@ class InstallationIT {
     @TempDir Path directory;
 
     @Test
-    void documentedInstallationStartsNodeAndUnpacksOnce() throws IOException {
+    void documentedInstallationStartsSecureNode() throws IOException {
         var page = Files.readString(PAGE);
+        // A single voter becomes ready without the other hosts.
+        install(
+                page,
+                "cd \"$1\"\n"
+                        + codeBlockAfter(page, "### Step 2: Create")
+                                .replace(",10.0.0.2,10.0.0.3", "")
+                        + "cd prod\n"
+                        + codeBlockAfter(page, "### Step 3: Install")
+                        + "cd /\n");
+    }
+
+    @Test
+    void documentedManualSetUpStartsNode() throws IOException {
+        var page = Files.readString(PAGE);
+        install(
+                page,
+                "cat >/etc/weir/weir.properties <<'END'\n"
+                        + codeBlockAfter(page, "#### Write")
+                        + "END\n"
+                        + "{\n"
+                        + codeBlockAfter(page, "#### Format")
+                        + "} >\"$1/format\"\n"
+                        + "sed -n 's/^voter /quorum.voters=/p' \"$1/format\""
+                        + " >>/etc/weir/weir.properties\n");
+    }
+
+    /// Installs the binary, runs `setUp`, and checks that the service starts and unpacks only once.
+    private void install(String page, String setUp) {
         var script =
                 ISOLATED_HOST_SETUP
                         + "cd "
                         + DIST
                         + "\n"
                         + codeBlockAfter(page, "### Step 1: Install")
-                        + "cat >/etc/weir/weir.properties <<'END'\n"
-                        + codeBlockAfter(page, "### Step 2: Write")
-                        + "END\n"
-                        + "{\n"
-                        + codeBlockAfter(page, "### Step 3: Format")
-                        + "} >\"$1/format\"\n"
-                        + "sed -n 's/^voter /quorum.voters=/p' \"$1/format\""
-                        + " >>/etc/weir/weir.properties\n"
+                        + setUp
                         + SERVICE;
 
         var output =
