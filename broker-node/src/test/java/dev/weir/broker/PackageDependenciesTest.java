@@ -72,9 +72,9 @@ class PackageDependenciesTest {
                     "health: admin explain group metadata problem security status",
                     "reassignment: admin error explain metadata net security status GRPC",
                     // Protocol adapters.
-                    "grpc: admin audit catalog config coordinator error explain fetch group health limits"
-                            + " metadata metrics net problem produce reassignment routing security"
-                            + " status tls GRPC",
+                    "grpc: admin audit catalog config coordinator error explain fetch group health"
+                        + " limits metadata metrics net problem produce reassignment routing"
+                        + " security status tls GRPC",
                     "console: catalog error fetch limits metadata net resend security GRPC",
                     "kafka: admin catalog config coordinator error explain fetch gateway group"
                             + " limits metadata metrics net produce reassignment routing security");

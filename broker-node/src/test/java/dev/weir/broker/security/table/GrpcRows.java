@@ -84,7 +84,7 @@ record GrpcRows(SecretTopicCluster cluster) {
                 request(
                         AdminServiceGrpc.getAlterConfigsMethod(),
                         "scope { group: '{idle}' } remove: 'consumer.session.timeout.ms'"
-                            + " validate_only: true"),
+                                + " validate_only: true"),
                 request(AdminServiceGrpc.getDeleteOrphanedPartitionsMethod(), "node_id: 1"),
                 request(
                         AdminServiceGrpc.getDeleteOrphanedPartitionsMethod(),

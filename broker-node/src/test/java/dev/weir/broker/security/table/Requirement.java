@@ -22,8 +22,8 @@ record Requirement(
         String api, String variant, String selector, List<List<Permission>> needs, String note) {
 
     /// An operation on a type of resource.
-///
-/// @param name the resource that an ACL must name; `*` for the resources of the request
+    ///
+    /// @param name the resource that an ACL must name; `*` for the resources of the request
     record Permission(AclOperation operation, AclResourceType type, String name) {
 
         /// Parses text such as `READ topic`.
@@ -31,7 +31,8 @@ record Requirement(
             var words = text.split(" ", -1);
             return new Permission(
                     AclOperation.valueOf(words[0]),
-                    AclResourceType.valueOf(words[1].toUpperCase(Locale.ROOT)), words.length > 2 ? words[2] : Acl.WILDCARD);
+                    AclResourceType.valueOf(words[1].toUpperCase(Locale.ROOT)),
+                    words.length > 2 ? words[2] : Acl.WILDCARD);
         }
 
         /// Returns the user's ACL for all resources of the type.
@@ -48,7 +49,11 @@ record Requirement(
 
         @Override
         public String toString() {
-            return "`" + operation + "` " + type.name().toLowerCase(Locale.ROOT).replace('_', ' ') + (name.equals(Acl.WILDCARD) ? "" : " `" + name + "`");
+            return "`"
+                    + operation
+                    + "` "
+                    + type.name().toLowerCase(Locale.ROOT).replace('_', ' ')
+                    + (name.equals(Acl.WILDCARD) ? "" : " `" + name + "`");
         }
     }
 

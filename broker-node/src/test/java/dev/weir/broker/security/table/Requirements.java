@@ -71,12 +71,12 @@ final class Requirements {
                 grpc("MetadataService/DescribeTopic", "DESCRIBE topic")
                         .note(
                                 "Without `DESCRIBE_CONFIGS`, the configuration has only"
-                                    + " `cleanup.policy` and `max.message.bytes`."),
+                                        + " `cleanup.policy` and `max.message.bytes`."),
                 grpc("MetadataService/DescribeReplicas", "DESCRIBE topic"),
                 grpc("MetadataService/DescribeCluster", "DESCRIBE cluster")
                         .note(
                                 "Only with `include_node_info`. The list of brokers needs no"
-                                    + " permission."),
+                                        + " permission."),
                 grpc("MetadataService/DescribeQuorum", "DESCRIBE cluster"),
                 grpc("MetadataService/GetMetadata").note(VISIBLE_METADATA),
                 grpc("MetadataService/GetMetadata", "DESCRIBE cluster")
@@ -91,9 +91,10 @@ final class Requirements {
                 grpc("ClusterStatusService/ListChanges", "DESCRIBE cluster")
                         .note(
                                 "Lists only changes of topics and groups with `DESCRIBE`, including"
-                                    + " changes of their configuration."),
-                grpc("AuditService/ListAuditEvents", "READ topic __weir_audit").note("An ACL for `*` does not allow it."),
-grpc("ExplainService/ExplainPartition", "DESCRIBE topic"),
+                                        + " changes of their configuration."),
+                grpc("AuditService/ListAuditEvents", "READ topic __weir_audit")
+                        .note("An ACL for `*` does not allow it."),
+                grpc("ExplainService/ExplainPartition", "DESCRIBE topic"),
                 grpc("ExplainService/ExplainRecord", "DESCRIBE topic"),
                 grpc("ExplainService/ExplainGroup", "DESCRIBE group").note(VISIBLE_TOPICS),
                 grpc("ExplainService/ExplainCluster", "DESCRIBE cluster").note(VISIBLE_TOPICS));
