@@ -5,7 +5,6 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.fetch.RecordSearchFilter;
 import dev.weir.client.ClientException;
-import dev.weir.client.ConfigResource;
 import dev.weir.client.Producer;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
@@ -174,8 +173,9 @@ public final class RecordResender implements AutoCloseable {
             return awaitResult();
         }
 
+        /// A topic's description has its cleanup policy also without `DESCRIBE_CONFIGS`.
         private boolean isCompacted(String topic) {
-            return client.admin().describeConfigs(new ConfigResource.Topic(topic)).stream()
+            return client.admin().describeTopic(topic).configs().stream()
                     .anyMatch(
                             config ->
                                     config.name().equals("cleanup.policy")
