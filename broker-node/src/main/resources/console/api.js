@@ -9,16 +9,68 @@ export class ApiError extends Error {
   }
 }
 
+export const isDenied = error => error?.reason === "ACL_DENIED";
+
+// The signed-in user, as { name, isSuperUser, canSignOut }. It is empty if the node requires no login.
+export const session = {};
+
+// Whether lists may omit what the user is not allowed to see.
+export const isSubjectToAcls = () => session.name !== undefined && !session.isSuperUser;
+
+// Reloading shows the login page, which continues at the current URL.
+let isReloading = false;
+function returnToLogin() {
+  if (isReloading) return;
+  isReloading = true;
+  try {
+    sessionStorage.sessionEnded = "true";
+  } catch {
+    // The login page only lacks its explanation.
+  }
+  location.reload();
+}
+
+// Loads `session`. Reloads the page if the session has ended, or if another window has signed in as someone else.
+export async function checkSession() {
+  const response = await fetch("session").catch(() => undefined);
+  if (response?.status === 401) return returnToLogin();
+  if (!response?.ok) return;
+  const current = await response.json();
+  if (session.name !== undefined && session.name !== current.name) return location.reload();
+  Object.assign(session, current);
+  emit("session");
+}
+
+export async function signOut() {
+  isReloading = true;
+  try {
+    await post("logout", {});
+  } catch (error) {
+    isReloading = false;
+    throw error;
+  }
+  location.reload();
+}
+
 // Calls a unary gRPC method with JSON, for example call("MetadataService/ListTopics", {}).
 export const call = (method, request = {}, signal) => post("weir.v1." + method, request, signal);
 
+const ACTIVE_MS = 60000;
+let lastInputMs = Date.now();
+for (const type of ["pointerdown", "pointermove", "keydown", "wheel"])
+  addEventListener(type, () => (lastInputMs = Date.now()), { capture: true, passive: true });
+
+// Like `call`, for automatic refreshes. They extend the session only while somebody uses the page.
+export const poll = (method, request = {}, signal) =>
+  post("weir.v1." + method, request, signal, Date.now() - lastInputMs > ACTIVE_MS ? { "Weir-Unattended": "true" } : {});
+
 // Posts JSON to a console path and returns the JSON response. Throws ApiError.
-export async function post(path, request, signal) {
+export async function post(path, request, signal, headers) {
   let response;
   try {
     response = await fetch(path, {
       method: "POST",
-      headers: { "Content-Type": "application/json" },
+      headers: { "Content-Type": "application/json", ...headers },
       body: JSON.stringify(request),
       signal,
     });
@@ -26,6 +78,7 @@ export async function post(path, request, signal) {
     if (e.name === "AbortError") throw e;
     throw new ApiError({ message: "the node did not respond", code: "UNREACHABLE" });
   }
+  if (response.status === 401) returnToLogin();
   const text = await response.text();
   let body;
   try {
@@ -103,6 +156,7 @@ function connect() {
   stream.addEventListener("begin", e => {
     saveEventId(e);
     setLive(true);
+    checkSession();
   });
   stream.addEventListener("change", e => {
     saveEventId(e);
@@ -113,14 +167,20 @@ function connect() {
     emit("records", JSON.parse(e.data));
   });
   stream.addEventListener("refused", e => {
+    const { error } = JSON.parse(e.data);
     close();
-    emit("refused", JSON.parse(e.data).error);
+    if (error.code === "UNAUTHENTICATED") return returnToLogin();
+    emit("refused", error);
+    // Metadata changes need no permission.
+    if (isDenied(error) && watched.topic) watch();
   });
   stream.onerror = () => {
     if (stream !== source) return;
     setLive(false);
     // EventSource reconnects by itself after a lost connection, but not after an HTTP error.
-    if (stream.readyState === EventSource.CLOSED) connectTimer = setTimeout(open, 4000);
+    if (stream.readyState !== EventSource.CLOSED) return;
+    connectTimer = setTimeout(open, 4000);
+    checkSession();
   };
 }
 document.addEventListener("visibilitychange", () => {
@@ -157,7 +217,8 @@ export function useLive(handler) {
 const MIN_REFRESH_INTERVAL_MS = 500;
 
 // Returns the response of a call, refreshed after each metadata change and every `intervalMs` (0 disables polling). The
-// previous data is kept while a refresh is pending, and if it fails.
+// previous data is kept while a refresh is pending, and if it fails. A denied call discards the data and is repeated only
+// by `refresh`, because every denial is written to the audit log.
 export function useCall(method, request = {}, intervalMs = 5000) {
   const [state, setState] = useState({});
   const key = method && method + JSON.stringify(request),
@@ -174,10 +235,11 @@ export function useCall(method, request = {}, intervalMs = 5000) {
       const ownController = (controller = new AbortController());
       lastCallMs = Date.now();
       try {
-        const data = await call(method, request, ownController.signal);
+        const data = await poll(method, request, ownController.signal);
         if (!isUnmounted && ownController === controller) setState({ key, data, atMs: Date.now() });
       } catch (error) {
         if (isUnmounted || ownController !== controller || error.name === "AbortError") return;
+        if (isDenied(error)) return setState({ key, error });
         setState(previous => (previous.key === key ? { ...previous, error } : { key, error }));
       }
       if (!isUnmounted && intervalMs) timer = setTimeout(() => document.hidden || load(), intervalMs);
@@ -194,6 +256,7 @@ export function useCall(method, request = {}, intervalMs = 5000) {
     };
   }, [key]);
   useLive(name => {
+    if (state.key === key && isDenied(state.error)) return;
     if (name === "change" || (name === "live" && live.isOn)) run.current();
   });
   return { ...state, isOld: state.key !== key, refresh: () => run.current() };

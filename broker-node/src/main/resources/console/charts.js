@@ -3,15 +3,15 @@ import { html, useEffect, useRef } from "./preact.js";
 import { minute } from "./format.js";
 
 let loaded;
+const addToHead = (tag, attributes) =>
+  new Promise((onload, onerror) =>
+    document.head.append(Object.assign(document.createElement(tag), attributes, { onload, onerror })),
+  );
 const load = () =>
-  (loaded ??= new Promise((resolve, reject) => {
-    const script = Object.assign(document.createElement("script"), {
-      src: "uplot.js",
-      onload: () => resolve(window.uPlot),
-      onerror: reject,
-    });
-    document.head.append(script);
-  }));
+  (loaded ??= Promise.all([
+    addToHead("script", { src: "uplot.js" }),
+    addToHead("link", { rel: "stylesheet", href: "uplot.css" }),
+  ]).then(() => window.uPlot));
 
 function color(name) {
   const probe = document.body.appendChild(document.createElement("i"));

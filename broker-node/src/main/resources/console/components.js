@@ -1,5 +1,6 @@
 // Routing helpers and the UI components that the pages share.
 import { html, useEffect, useRef, useState } from "./preact.js";
+import { isDenied } from "./api.js";
 import { minute, timeOrDate, exactTime } from "./format.js";
 
 // Returns the URL of a page. All view state is in the fragment, so that links can be shared and the back button works.
@@ -68,13 +69,28 @@ export const Findings = ({ findings = [], children }) =>
     </li>`,
   )}</ol>${children}</section>`;
 
+const capitalize = text => text[0].toUpperCase() + text.slice(1);
+
+// Names the permission that is missing for `subject`, a part of a page. Renders nothing unless `error` is a denial.
+export const DeniedNote = ({ error, subject }) =>
+  isDenied(error) && html`<p class="note" data-status="idle">You cannot see ${subject}: ${error.message}.</p>`;
+
+// Stands in for a page whose call was denied.
+export const DeniedPage = ({ title, error }) =>
+  html`<div class="page-header"><div><h1>${title}</h1></div></div><${ErrorBanner} error=${error}/>`;
+
 // An error banner. The page keeps showing its last data, from the time `atMs`, below it.
 export const ErrorBanner = ({ error, atMs }) =>
   !error
     ? ""
-    : html`
+    : isDenied(error)
+      ? html`
+  <section class="panel" role="alert"><ol class="findings"><li data-status="idle">
+    <div><h2>${capitalize(error.message)}</h2><p>Ask an administrator for this permission, then reload the page.</p></div>
+  </li></ol></section>`
+      : html`
   <section class="panel" role="alert"><ol class="findings"><li data-status="unknown">
-    <div><h2>${error.message[0].toUpperCase() + error.message.slice(1)}</h2><p>${atMs ? html`Showing data from <${Time} ms=${atMs} as=${exactTime}/>.` : "Retrying automatically."}</p></div>
+    <div><h2>${capitalize(error.message)}</h2><p>${atMs ? html`Showing data from <${Time} ms=${atMs} as=${exactTime}/>.` : "Retrying automatically."}</p></div>
   </li></ol></section>`;
 
 // Whether the node that serves this page cannot confirm that its metadata is current.

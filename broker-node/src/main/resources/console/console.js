@@ -1,17 +1,37 @@
 // The console's entry point: routing, navigation, keyboard shortcuts and preferences.
 import { html, render, useEffect, useState } from "./preact.js";
-import { live, useCall, useLive } from "./api.js";
+import { checkSession, isDenied, live, session, signOut, useCall, useLive } from "./api.js";
 import { currentRoute, link, StaleNotice, Time } from "./components.js";
 import { exactTime, plural, zone } from "./format.js";
 import { GoToDialog, ShortcutsDialog } from "./find.js";
 import { Overview } from "./overview.js";
-import { Topics } from "./topics.js";
-import { Topic } from "./topic.js";
-import { Groups } from "./groups.js";
-import { Group } from "./group.js";
-import { Nodes } from "./nodes.js";
-import { Reassignments } from "./reassignments.js";
-import { History } from "./history.js";
+
+// Returns a component that loads its module when it is first shown, so that no page waits for the code of the others.
+function lazy(importModule, exportName) {
+  let component;
+  return props => {
+    const [state, setState] = useState({});
+    useEffect(() => {
+      if (component) return;
+      importModule().then(
+        module => {
+          component = module[exportName];
+          setState({});
+        },
+        () => {
+          setState({ hasFailed: true });
+          checkSession();
+        },
+      );
+    }, []);
+    if (component) return html`<${component} ...${props}/>`;
+    // Browsers remember a failed import until the page is reloaded.
+    return (
+      state.hasFailed &&
+      html`<div class="panel empty stack" role="alert"><p>This page could not be loaded from the node.</p><button onClick=${() => location.reload()}>Reload</button></div>`
+    );
+  };
+}
 
 // The pages by route. `key` is the shortcut after "g", and `subject` is the kind of finding that the menu badge counts.
 // A page without an icon has no menu entry and highlights its `parent` instead.
@@ -20,38 +40,44 @@ export const PAGES = {
   topics: {
     title: "Topics",
     key: "t",
-    component: Topics,
+    component: lazy(() => import("./topics.js"), "Topics"),
     subject: "topic",
     icon: html`<path d="M2 4h12M2 8h8M2 12h10"/>`,
   },
   groups: {
     title: "Groups",
     key: "g",
-    component: Groups,
+    component: lazy(() => import("./groups.js"), "Groups"),
     subject: "group",
     icon: html`<path d="M2 3.5 7 8l-5 4.5M7 8h3"/><circle cx="12" cy="8" r="2"/>`,
   },
   nodes: {
     title: "Nodes",
     key: "n",
-    component: Nodes,
+    component: lazy(() => import("./nodes.js"), "Nodes"),
     subject: "node",
     icon: html`<rect x="2" y="2.5" width="12" height="4.5" rx="1"/><rect x="2" y="9" width="12" height="4.5" rx="1"/><path d="M4.5 4.75h.01M4.5 11.25h.01"/>`,
   },
   reassignments: {
     title: "Reassignments",
     key: "r",
-    component: Reassignments,
+    component: lazy(() => import("./reassignments.js"), "Reassignments"),
     icon: html`<path d="M2 5.5h10M9.5 3 12 5.5 9.5 8M14 10.5H4M6.5 8 4 10.5 6.5 13"/>`,
   },
   history: {
     title: "History",
     key: "h",
-    component: History,
+    component: lazy(() => import("./history.js"), "History"),
     icon: html`<circle cx="8" cy="8" r="5.75"/><path d="M8 4.75V8l2.25 1.5"/>`,
   },
-  topic: { parent: "topics", component: Topic },
-  group: { parent: "groups", component: Group },
+  access: {
+    title: "Access",
+    key: "a",
+    component: lazy(() => import("./access.js"), "Access"),
+    icon: html`<rect x="3" y="7" width="10" height="6.5" rx="1"/><path d="M5.25 7V5a2.75 2.75 0 0 1 5.5 0v2"/>`,
+  },
+  topic: { parent: "topics", component: lazy(() => import("./topic.js"), "Topic") },
+  group: { parent: "groups", component: lazy(() => import("./group.js"), "Group") },
 };
 
 const store = (key, value) => {
@@ -142,8 +168,18 @@ function Menu({ current, findings }) {
     })}</nav>`;
 }
 
+function Account() {
+  const [error, setError] = useState();
+  return (
+    session.name !== undefined &&
+    html`<div class="account"><b title=${`Signed in as ${session.name}${session.isSuperUser ? ", a super user" : ""}`}>${session.name}</b>
+      ${session.canSignOut && html`<button onClick=${() => signOut().catch(setError)}>Sign out</button>`}</div>
+    ${error && html`<p data-status="broken" role="alert">Still signed in: ${error.message}</p>`}`
+  );
+}
+
 function Footer({ node, onOpen, onZone }) {
-  return html`<div class="footer">
+  return html`<div class="footer"><${Account}/>
     <div role="status">${live.isOn ? html`<span data-status="healthy">Live</span><span class="wide-only">${node === undefined ? "" : `, from node ${node}`}</span>` : live.isWaiting ? html`<span data-status="idle">Polling every 5 s</span>: other windows use the live connections` : html`<span data-status="unknown">Not live</span> since <${Time} ms=${live.sinceMs} as=${exactTime}/>`}</div>
     <div class="row"><button title="Switch between light and dark" onClick=${toggleTheme}>Theme</button> <button title=${zone.isLocal ? "Showing local time. Switch to UTC" : "Showing UTC. Switch to local time"} onClick=${onZone}>${zone.isLocal ? "Local" : "UTC"}</button> <button class="wide-only" aria-label="Keyboard shortcuts" onClick=${() => onOpen("keys")}>?</button></div>
   </div>`;
@@ -160,7 +196,7 @@ function Console() {
     return () => removeEventListener("hashchange", onHashChange);
   }, []);
   useLive(name => {
-    if (name === "live" || name === "waiting") rerender(n => n + 1);
+    if (name === "live" || name === "waiting" || name === "session") rerender(n => n + 1);
   });
   useShortcuts(open);
   const page = PAGES[route.page] || PAGES.overview,
@@ -168,7 +204,7 @@ function Console() {
   const findings = health.data?.findings || [],
     actionCount = findings.filter(each => each.actionRequired).length;
   const subject =
-    name === "overview"
+    name === "overview" && !isDenied(health.error)
       ? health.error
         ? "No response"
         : actionCount
@@ -208,5 +244,8 @@ function Console() {
     ${dialog === "find" && html`<${GoToDialog} pages=${PAGES} onClose=${() => open()}/>`}`;
 }
 
+checkSession();
+// The login page starts the console in its own document.
+document.body.className = "";
 document.body.replaceChildren();
 render(html`<${Console}/>`, document.body);

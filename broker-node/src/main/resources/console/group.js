@@ -1,7 +1,7 @@
 // The page of one consumer group: its lag, findings, members and committed offsets.
 import { html, useRef, useState } from "./preact.js";
-import { call, useCall } from "./api.js";
-import { Bar, Dialog, Findings, link, Status, ErrorBanner, SkeletonRows } from "./components.js";
+import { call, isDenied, useCall } from "./api.js";
+import { Bar, DeniedPage, Dialog, Findings, link, Status, ErrorBanner, SkeletonRows } from "./components.js";
 import { Chart } from "./charts.js";
 import { Reset } from "./reset.js";
 import { ago, count, duration, plural, shellQuote } from "./format.js";
@@ -151,6 +151,7 @@ export function Group({ values, health }) {
         !OMITTED_FINDINGS.has(each.code) &&
         (each.code !== "FINDING_CODE_GROUP_LAG" || Number(data?.group?.lagMs || 0) > LAG_THRESHOLD_MS),
     );
+  if (isDenied(error)) return html`<${DeniedPage} title=${name} error=${error}/>`;
   const isMissing = error?.reason === "UNKNOWN_GROUP";
   return html`
     <div class="page-header"><div><h1>${name}</h1><p>${described ? `${plural(members, "member")} ${members === 1 ? "consumes" : "consume"} ${topics.slice(0, 4).join(", ") || "no topics"}${topics.length > 4 ? ` and ${topics.length - 4} more` : ""}, ${plural(partitions.length, "partition")}` : " "}</p></div>

@@ -1,6 +1,6 @@
 // The consumer group list, sorted by lag.
 import { html } from "./preact.js";
-import { useCall } from "./api.js";
+import { isSubjectToAcls, useCall } from "./api.js";
 import {
   SortHeader,
   FilterButtons,
@@ -73,7 +73,7 @@ export function Groups({ values }) {
             )
           : html`<${SkeletonRows} columns="8"/>`
       }</tbody></table>
-      ${groups && !groups.length ? html`<div class="empty stack">${q || kind ? html`<p>No groups match.</p>` : html`<p>No groups yet. A group is created when its first member joins.</p><code>weir consume orders --group billing</code>`}</div>` : ""}
+      ${groups && !groups.length ? html`<div class="empty stack">${q || kind ? html`<p>No groups match.</p>` : html`<p>${isSubjectToAcls() ? "There are no groups that you may describe." : "No groups yet."} A group is created when its first member joins.</p><code>weir consume orders --group billing</code>`}</div>` : ""}
       <${Pagination} skip=${request.skip} max=${PAGE_SIZE} shown=${groups?.length || 0} matches=${data?.matches || 0} onSkip=${n => setParams({ skip: n || "" }, true)}/>
     </section>`;
 }

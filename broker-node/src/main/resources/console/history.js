@@ -1,7 +1,7 @@
-// The history page: metadata changes to topics, leaders, nodes and configs, with their authors.
+// The history page: metadata changes, with their authors.
 import { html, useEffect, useState } from "./preact.js";
-import { call, useLive } from "./api.js";
-import { FilterButtons, SearchInput, setParams, Time, ErrorBanner } from "./components.js";
+import { isDenied, poll, useLive } from "./api.js";
+import { DeniedPage, FilterButtons, SearchInput, setParams, Time, ErrorBanner } from "./components.js";
 import { count, day, second, parseTime } from "./format.js";
 
 const PAGE_SIZE = 50;
@@ -37,7 +37,7 @@ function useChanges({ text, userInitiatedOnly, untilMs }) {
   const [state, setState] = useState({}),
     key = JSON.stringify([text, userInitiatedOnly, untilMs]);
   const fetchPage = async (beforeOffset, signal) =>
-    call(
+    poll(
       "ClusterStatusService/ListChanges",
       { text, userInitiatedOnly, untilMs, beforeOffset, max: PAGE_SIZE },
       signal,
@@ -57,7 +57,7 @@ function useChanges({ text, userInitiatedOnly, untilMs }) {
   }, [key]);
   // Do not reload while the user has scrolled down or loaded older entries.
   useLive(name => {
-    if (name === "change" && scrollY < 60 && (state.all || []).length <= PAGE_SIZE) load();
+    if (name === "change" && !isDenied(state.error) && scrollY < 60 && (state.all || []).length <= PAGE_SIZE) load();
   });
   const loadOlder = () =>
     fetchPage(state.all.at(-1).metadataOffset).then(
@@ -96,9 +96,10 @@ export function History({ values }) {
     userInitiatedOnly: who === "people",
     untilMs,
   });
+  if (isDenied(error)) return html`<${DeniedPage} title="History" error=${error}/>`;
   let previousDate;
   return html`
-    <div class="page-header"><div><h1>History</h1><p>Changes to topics, leaders, nodes and configs, with their authors and previous values</p></div></div>
+    <div class="page-header"><div><h1>History</h1><p>Changes to topics, leaders, nodes, configs, users, ACLs and quotas, with their authors and previous values</p></div></div>
     <${ErrorBanner} error=${error}/>
     <section class="panel"><search class="row"><${SearchInput} value=${q} hint="Topic, node or user" label="Filter by topic, node or user" onInput=${text => setParams({ q: text })}/>
       <${FilterButtons} selected=${who} onChoose=${next => setParams({ who: next })} options=${[

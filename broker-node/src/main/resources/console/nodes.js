@@ -1,7 +1,7 @@
 // The nodes page: which nodes are safe to stop, their disks and versions, and the metadata quorum.
 import { html, useState } from "./preact.js";
-import { call, useCall } from "./api.js";
-import { Bar, Dialog, Status, Time, ErrorBanner, SkeletonRows } from "./components.js";
+import { call, isDenied, useCall } from "./api.js";
+import { Bar, DeniedNote, DeniedPage, Dialog, Status, Time, ErrorBanner, SkeletonRows } from "./components.js";
 import { NodeState, DiskUsage, isDecommissioned } from "./overview.js";
 import { Decommission } from "./plans.js";
 import { count, rate, plural } from "./format.js";
@@ -21,7 +21,7 @@ function stopAdvice(nodes) {
 
 function Drain({ node, onClose }) {
   const scope = { broker: node.nodeId },
-    { data } = useCall("AdminService/DescribeConfigs", { scope }, 0);
+    { data, error } = useCall("AdminService/DescribeConfigs", { scope }, 0);
   const isDrained = (data?.configs || []).some(each => each.name === "leader.drain" && each.value === "true");
   const run = () =>
     call(
@@ -30,6 +30,7 @@ function Drain({ node, onClose }) {
     );
   return html`<${Dialog} title=${isDrained ? `Undo the drain of node ${node.nodeId}?` : `Drain node ${node.nodeId}?`} action=${isDrained ? "Undo drain" : `Drain node ${node.nodeId}`} focusCancel isReady=${!!data} command=${`weir cluster drain ${node.nodeId}${isDrained ? " --undo" : ""}`} run=${run} onClose=${onClose}>
     <p>${isDrained ? "The node is drained. It will again lead the partitions for which it is the preferred leader." : `Leadership of ${plural(node.leaderships, "partition")} moves to other nodes within seconds and stays there until you undo the drain. Clients see no errors, and no data moves.`}</p>
+    <${DeniedNote} error=${error} subject="whether the node is drained"/>
     ${!isDrained && !node.safeToStop ? html`<p data-status="degraded">The node will still not be safe to stop: ${node.stopReason}.</p>` : ""}</>`;
 }
 
@@ -59,6 +60,7 @@ export function Nodes({ health }) {
     serving = members.filter(each => each.serving && each.version).length,
     [draining, setDraining] = useState(),
     [isDecommissioning, setDecommissioning] = useState(false);
+  if (isDenied(error)) return html`<${DeniedPage} title="Nodes" error=${error}/>`;
   const versions = [...new Set(nodes.map(each => each.version).filter(Boolean))];
   return html`
     <div class="page-header"><div><h1>${data ? `${plural(serving, "node")} serving${serving < members.length ? `, ${members.length - serving} unavailable` : ""}` : " "}</h1><p>${data ? stopAdvice(nodes) : " "}</p></div>

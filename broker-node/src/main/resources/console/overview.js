@@ -1,7 +1,7 @@
 // The overview page: cluster health, traffic, recent changes and nodes.
 import { html, useState } from "./preact.js";
-import { useCall } from "./api.js";
-import { Bar, Findings, link, Sparkline, Status, Time, ErrorBanner, SkeletonRows } from "./components.js";
+import { isDenied, useCall } from "./api.js";
+import { Bar, DeniedNote, Findings, link, Sparkline, Status, Time, ErrorBanner, SkeletonRows } from "./components.js";
 import { Chart } from "./charts.js";
 import { mergePartitionChanges } from "./history.js";
 import { count, rate, plural, size } from "./format.js";
@@ -80,7 +80,33 @@ const Notices = ({ notices }) =>
       <p>${each.detail} ${each.command && html`<code>${each.command}</code>`}</p></div></li>`,
   )}</ol></section>`;
 
-export function Overview({ health }) {
+const NAMES_SHOWN = 10;
+
+// The first topics or groups that the user may describe.
+function NameList({ title, method, page, namesOf }) {
+  const { data, error } = useCall(method, { max: NAMES_SHOWN }, 0),
+    names = data && namesOf(data);
+  return html`<section class="panel"><header><h2>Your ${title}</h2> <a href=${link(title)}>All ${count(data?.matches)}</a></header>
+    <table><tbody>${names?.map(name => html`<tr key=${name}><th scope="row" class="fill"><a href=${link(page, { name })}>${name}</a></th></tr>`)}</tbody></table>
+    ${error ? html`<p class="note">${error.message}</p>` : names?.length === 0 && html`<p class="note">There are no ${title} that you may describe.</p>`}
+  </section>`;
+}
+
+// The overview for a user who may not describe the cluster.
+const UserOverview = ({ error }) => html`
+  <div class="page-header"><div><h1>Overview</h1><p>The topics and groups that you may describe</p></div></div>
+  <div class="cols half">
+    <${NameList} title="topics" page="topic" method="ClusterStatusService/SearchTopics" namesOf=${data => (data.topics || []).map(each => each.name)}/>
+    <${NameList} title="groups" page="group" method="ClusterStatusService/SearchGroups" namesOf=${data => (data.groups || []).map(each => each.group)}/>
+  </div>
+  <section class="panel"><header><h2>Cluster</h2></header><${DeniedNote} error=${error} subject="its health, traffic and nodes"/></section>`;
+
+export const Overview = ({ health }) =>
+  isDenied(health.error)
+    ? html`<${UserOverview} error=${health.error}/>`
+    : html`<${ClusterOverview} health=${health}/>`;
+
+function ClusterOverview({ health }) {
   const nodes = useCall("ClusterStatusService/DescribeNodes", {}, 15000),
     changes = useCall("ClusterStatusService/ListChanges", { max: 50 }, 30000);
   const { data, error, atMs } = health,

@@ -1,7 +1,18 @@
 // The reassignments page: progress, disk usage, the throttle, and nodes that are joining or leaving.
 import { html, useState } from "./preact.js";
-import { call, useCall } from "./api.js";
-import { Bar, Dialog, ErrorBanner, Findings, link, Pagination, setParams, Time, KEEP_OPEN } from "./components.js";
+import { call, isDenied, useCall } from "./api.js";
+import {
+  Bar,
+  DeniedPage,
+  Dialog,
+  ErrorBanner,
+  Findings,
+  link,
+  Pagination,
+  setParams,
+  Time,
+  KEEP_OPEN,
+} from "./components.js";
 import { disk, NodeState } from "./overview.js";
 import { Balance, Decommission, ElectLeaders, replicaChange } from "./plans.js";
 import { count, duration, plural, shellQuote, size } from "./format.js";
@@ -166,6 +177,7 @@ export function Reassignments({ values, health }) {
   const { data, error, atMs, refresh } = useCall("ReassignmentService/ListReassignments", {}, POLL_MS),
     nodes = useCall("ClusterStatusService/DescribeNodes").data?.nodes || [],
     [dialog, setDialog] = useState();
+  if (isDenied(error)) return html`<${DeniedPage} title="Reassignments" error=${error}/>`;
   const { reassignments = [], progress = {} } = data || {},
     total = progress.totalPartitions || 0,
     skip = values.skip > 0 && values.skip < reassignments.length ? Math.floor(values.skip) : 0;

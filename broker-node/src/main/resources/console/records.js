@@ -1,6 +1,6 @@
 // The records tab of a topic: live records at the top, search results below, and the progress of the search.
 import { html, useEffect, useRef, useState } from "./preact.js";
-import { useLive, watch } from "./api.js";
+import { isDenied, useLive, watch } from "./api.js";
 import { SearchInput, setParams, Time } from "./components.js";
 import { listOffsets, Unavailable } from "./offsets.js";
 import { idOf, RecordRow } from "./record.js";
@@ -150,13 +150,14 @@ function LiveStatus({ arrivals, isLive, canBeLive, problem, children }) {
   </p>`;
 }
 
-const invalidRequest = failures => failures.find(each => each.error.reason === "INVALID_REQUEST");
+// A failure that concerns the whole search rather than one partition.
+const rejection = failures => failures.find(each => each.error.reason === "INVALID_REQUEST" || isDenied(each.error));
 
 // Lists the partitions and records that could not be searched.
 function SearchGaps({ finder, onRetry }) {
   const { failures = [], skippedRecords } = finder ?? {};
-  const invalid = invalidRequest(failures);
-  if (invalid) return html`<p class="note" data-status="broken" role="alert">${invalid.error.message}</p>`;
+  const rejected = rejection(failures);
+  if (rejected) return html`<p class="note" data-status="broken" role="alert">${rejected.error.message}</p>`;
   return html`
     <${Unavailable} class="note" failures=${failures} effect="missing from this list">
       <button class="link" onClick=${onRetry}>Retry</button></>
@@ -171,7 +172,7 @@ function SearchGaps({ finder, onRetry }) {
 function SearchStatus({ search, shown, filter }) {
   const { finder, isBusy } = search;
   const { failures = [], skippedRecords, isEnded, backToMs, searchedBytes } = finder ?? {};
-  if (invalidRequest(failures)) return "";
+  if (rejection(failures)) return "";
   const isComplete = isEnded && !failures.length && !skippedRecords;
   if (isComplete && !shown) return html`<p class="empty">${filter ? "No records match." : "No records yet."}</p>`;
   const depth =

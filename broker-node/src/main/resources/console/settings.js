@@ -99,7 +99,7 @@ export function Delete({ name, sizeBytes, written, onClose }) {
     location.hash = link("topics");
   };
   return html`<${Dialog} title=${`Delete ${name}?`} action=${`Delete ${name}`} isDestructive isReady=${typed === name} command=${`weir topic delete ${shellQuote(name)}`} run=${run} onClose=${onClose}>
-    <p>This immediately deletes ${size(sizeBytes)} of records and cannot be undone.</p>
+    <p>This immediately deletes ${sizeBytes === undefined ? "all" : size(sizeBytes) + " of"} records and cannot be undone.</p>
     ${isUsed && html`<ol class="findings panel"><li data-status="broken"><div><h2>The topic is in use</h2><p>${usageText}</p></div></li></ol>`}
     <label>Type <b>${name}</b> to confirm <input value=${typed} autocomplete="off" spellcheck="false" onInput=${e => setTyped(e.target.value)}/></label>
   </>`;

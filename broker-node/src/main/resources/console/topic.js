@@ -1,7 +1,7 @@
 // The page of one topic: its partitions, consumer groups, configs and records.
 import { html, useEffect, useState } from "./preact.js";
-import { call, useCall } from "./api.js";
-import { Bar, Findings, link, ErrorBanner, SkeletonRows } from "./components.js";
+import { isDenied, isSubjectToAcls, poll, useCall } from "./api.js";
+import { Bar, DeniedNote, DeniedPage, Findings, link, ErrorBanner, SkeletonRows } from "./components.js";
 import { ChangeConfig, configText, Delete, AddPartitions } from "./settings.js";
 import { ChangeReplicationFactor, ElectLeaders, ReassignPartition, replicationFactor } from "./plans.js";
 import { Records } from "./records.js";
@@ -19,7 +19,7 @@ function useRecordCounts(name, partitions) {
     const load = () =>
       document.hidden ||
       Array.from({ length: partitions }, (_, partition) =>
-        call(
+        poll(
           "FetchService/ListOffsets",
           { topic: { name }, partition, position: { latest: true } },
           controller.signal,
@@ -60,7 +60,7 @@ const Replica = ({ partition, node, unresponsive }) => {
   return html`<td class="c"><i data-replica=${status[0]}>${status[1]}</i></td>`;
 };
 
-function Partitions({ name, partitions, usage, onOpen }) {
+function Partitions({ name, partitions, usage, usageError, onOpen }) {
   const nodes = [
       ...new Set(partitions.flatMap(each => [...(each.replicas || []), ...(each.targetReplicas || [])])),
     ].sort((a, b) => a - b),
@@ -87,6 +87,7 @@ function Partitions({ name, partitions, usage, onOpen }) {
       <td class="fill wide-only"><${Bar} share=${sizes[i] / maxSize}/></td><td class="n">${leaderUsage(each).sizeBytes === undefined && !usage.replicas ? "" : size(leaderUsage(each).sizeBytes)}</td>
       <td class="n wide-only">${rate(leaderUsage(each).bytesPerSecond)}</td><td class="n wide-only" title="An upper bound, because compaction may have removed records">${recordCounts[i] === undefined ? "" : count(String(recordCounts[i]))}</td></tr>`,
     )}</tbody></table>
+    <${DeniedNote} error=${usageError} subject="sizes and rates"/>
     ${medianSize > 1e6 && maxSize > 2 * medianSize ? html`<p class="note">Partition ${largest} is ${(maxSize / medianSize).toFixed(1)} times the median size, which suggests skewed keys.</p>` : ""}
     ${reassigning > 0 && html`<p class="note"><a class="inline" href=${link("reassignments")}>${plural(reassigning, "partition is", "partitions are")} being reassigned</a></p>`}
     <p class="note row"><button onClick=${() => onOpen("grow")}>Add partitions…</button>
@@ -100,7 +101,7 @@ function ConsumerGroups({ name }) {
   const { data } = useCall("ClusterStatusService/SearchGroups", { nameContains: name, max: 200 });
   const groups = (data?.groups || []).filter(each => (each.topics || []).includes(name));
   return html`<section class="panel"><header><h2>Consumer groups</h2> <a href=${link("groups", { q: name })}>${plural(groups.length, "group")}</a></header>
-    ${groups.length ? html`<table><tbody>${groups.slice(0, 8).map(each => html`<tr key=${each.group}><th scope="row" class="fill"><a href=${link("group", { name: each.group })}>${each.group}</a></th><td class="n">${duration(each.lagMs)}${each.members ? "" : ", empty"}</td></tr>`)}</tbody></table>` : html`<p class="pad muted">No group consumes this topic.</p>`}
+    ${groups.length ? html`<table><tbody>${groups.slice(0, 8).map(each => html`<tr key=${each.group}><th scope="row" class="fill"><a href=${link("group", { name: each.group })}>${each.group}</a></th><td class="n">${duration(each.lagMs)}${each.members ? "" : ", empty"}</td></tr>`)}</tbody></table>` : html`<p class="pad muted">No group ${isSubjectToAcls() ? "that you may describe " : ""}consumes this topic.</p>`}
   </section>`;
 }
 
@@ -116,13 +117,17 @@ function Settings({ configs, onOpen }) {
   const [isAll, setAll] = useState(false),
     isOverride = each => each.source === "CONFIG_SOURCE_TOPIC",
     rank = each => (COMMON_CONFIGS.includes(each.name) ? COMMON_CONFIGS.indexOf(each.name) : COMMON_CONFIGS.length);
+  // Without DESCRIBE_CONFIGS, the node returns only the keys that producers need.
+  const isComplete = configs.some(each => each.name === "retention.ms");
   const sorted = [...configs].sort((a, b) => isOverride(b) - isOverride(a) || rank(a) - rank(b));
-  const shown = isAll ? sorted : sorted.filter(each => isOverride(each) || COMMON_CONFIGS.includes(each.name));
-  return html`<section class="panel"><header><h2>Configs</h2> <button onClick=${() => onOpen("change")}>Change</button></header>
+  const shown =
+    isAll || !isComplete ? sorted : sorted.filter(each => isOverride(each) || COMMON_CONFIGS.includes(each.name));
+  return html`<section class="panel"><header><h2>Configs</h2> ${isComplete && html`<button onClick=${() => onOpen("change")}>Change</button>`}</header>
     <table><tbody>${shown.map(
       each => html`<tr key=${each.name}><th scope="row" class="fill" title=${each.name + ": " + each.description}>${each.name}</th>
       <td class="n">${isOverride(each) ? html`<b>${configText(each)}</b>` : configText(each)}</td><td class=${isOverride(each) ? "" : "muted"}>${SOURCES[each.source] || "default"}</td></tr>`,
     )}</tbody></table>
+    ${!isComplete && html`<p class="note" data-status="idle">The other configs require DESCRIBE_CONFIGS on this topic.</p>`}
     <p class="note row">${isAll || shown.length === configs.length ? "" : html`<button class="link" onClick=${() => setAll(true)}>${configs.length - shown.length} more${sorted.slice(shown.length).every(each => each.source === "CONFIG_SOURCE_DEFAULT") ? ", all default" : ""}</button>`}
       <button class="push" onClick=${() => onOpen("delete")}>Delete topic…</button></p>
   </section>`;
@@ -138,7 +143,7 @@ export function Topic({ values, health }) {
   const { name, tab } = values,
     [dialog, open] = useState(),
     { data, error, atMs, refresh } = useCall("MetadataService/DescribeTopic", { topic: { name } });
-  const usage = useCall("MetadataService/DescribeReplicas", { topic: { name } }).data || {},
+  const { data: usage = {}, error: usageError } = useCall("MetadataService/DescribeReplicas", { topic: { name } }),
     topic = data?.topic,
     partitions = topic?.partitions || [];
   const usageByReplica = new Map((usage.replicas || []).map(each => [`${each.partition || 0}/${each.nodeId}`, each])),
@@ -150,6 +155,7 @@ export function Topic({ values, health }) {
   const [first] = useState({}),
     id = topic?.id;
   if (id && !first.id) first.id = id;
+  if (isDenied(error)) return html`<${DeniedPage} title=${name} error=${error}/>`;
   const isRecords = tab === "records",
     close = () => {
       open();
@@ -168,7 +174,7 @@ export function Topic({ values, health }) {
           ? html`<${Records} name=${name} partitions=${partitions.length} values=${values}/>`
           : html`
       <${Findings} findings=${(health.data?.findings || []).filter(each => each.topic === name)}/>
-      <div class="cols">${topic ? html`<${Partitions} name=${name} partitions=${partitions} usage=${usage} onOpen=${open}/>` : html`<section class="panel"><table><tbody><${SkeletonRows} columns="6"/></tbody></table></section>`}
+      <div class="cols">${topic ? html`<${Partitions} name=${name} partitions=${partitions} usage=${usage} usageError=${usageError} onOpen=${open}/>` : html`<section class="panel"><table><tbody><${SkeletonRows} columns="6"/></tbody></table></section>`}
         <div class="stack"><${ConsumerGroups} name=${name}/>${topic && html`<${Settings} configs=${topic.configs || []} onOpen=${open}/>`}</div></div>`
     }
     ${dialog === "change" && html`<${ChangeConfig} name=${name} configs=${topic.configs} onClose=${close}/>`}
@@ -176,5 +182,5 @@ export function Topic({ values, health }) {
     ${dialog === "factor" && html`<${ChangeReplicationFactor} name=${name} current=${replicationFactor(partitions[0])} onClose=${close}/>`}
     ${dialog === "reassign" && html`<${ReassignPartition} name=${name} partitions=${partitions} onClose=${close}/>`}
     ${dialog === "elect" && html`<${ElectLeaders} name=${name} partitions=${partitions} onClose=${close}/>`}
-    ${dialog === "delete" && html`<${Delete} name=${name} sizeBytes=${sum("sizeBytes")} written=${sum("bytesPerSecond")} onClose=${close}/>`}`;
+    ${dialog === "delete" && html`<${Delete} name=${name} sizeBytes=${usage.replicas && sum("sizeBytes")} written=${sum("bytesPerSecond")} onClose=${close}/>`}`;
 }

@@ -1,6 +1,6 @@
 // The topic list, which the node filters, sorts and paginates.
 import { html, useState } from "./preact.js";
-import { call, useCall } from "./api.js";
+import { call, isSubjectToAcls, useCall } from "./api.js";
 import {
   SortHeader,
   FilterButtons,
@@ -71,7 +71,7 @@ export function Topics({ values }) {
         topics && !topics.length
           ? q || kind
             ? html`<p class="empty">No topics match${q ? html` “<b>${q}</b>”` : ""}${kind ? `${q ? " and" : ""} this filter` : ""}.</p>`
-            : html`<div class="empty stack"><p>No topics yet.</p><button class="primary" onClick=${() => setCreating(true)}>New topic</button><code>weir topic create orders --partitions 6</code></div>`
+            : html`<div class="empty stack"><p>${isSubjectToAcls() ? "There are no topics that you may describe." : "No topics yet."}</p><button class="primary" onClick=${() => setCreating(true)}>New topic</button><code>weir topic create orders --partitions 6</code></div>`
           : ""
       }
       <${Pagination} skip=${request.skip} max=${PAGE_SIZE} shown=${topics?.length || 0} matches=${data?.matches || 0} onSkip=${n => setParams({ skip: n || "" }, true)}/>

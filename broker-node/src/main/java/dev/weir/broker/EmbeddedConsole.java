@@ -1,29 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import com.sun.net.httpserver.HttpsConfigurator;
+
 import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.HostPort;
+import dev.weir.broker.console.ConsoleLogin;
 import dev.weir.broker.console.ConsoleServer;
 import dev.weir.broker.console.OriginValidator;
 import dev.weir.broker.grpc.InProcessGrpcServer;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.authn.AuthenticationService;
+import dev.weir.broker.tls.NodeTls;
 
 import io.grpc.ManagedChannel;
 import io.grpc.ServerServiceDefinition;
 
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.UncheckedIOException;
+import java.security.cert.CertificateParsingException;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /// The web console that runs inside a node: its HTTP server, and the in-process gRPC server through
 /// which it calls the node's services.
@@ -36,8 +44,13 @@ record EmbeddedConsole(
     /// The address used if `console.address` is not set.
     private static final HostPort DEFAULT_ADDRESS = new HostPort("127.0.0.1", 9404);
 
+    /// The type of a subject alternative name (RFC 5280).
+    private static final int DNS_NAME_TYPE = 2;
+
     /// Starts the console.
     ///
+    /// @param tls null without `tls.dir`
+    /// @param https null for plain HTTP
     /// @return empty if the console is disabled, or if no address is configured and the default one
     ///   cannot be bound
     /// @throws BrokerStartException if the configured address cannot be bound
@@ -46,7 +59,9 @@ record EmbeddedConsole(
             List<ServerServiceDefinition> services,
             MetadataReadService metadata,
             NodeReadiness state,
-            AuthenticationService authentication) {
+            AuthenticationService authentication,
+            @Nullable NodeTls tls,
+            @Nullable HttpsConfigurator https) {
         if (!config.get(BrokerConfigKey.CONSOLE_ENABLE)) {
             return Optional.empty();
         }
@@ -63,14 +78,18 @@ record EmbeddedConsole(
                             inProcessServer::client,
                             metadata,
                             state,
-                            authentication.anonymous(),
+                            new ConsoleLogin(authentication, loginSettings(config, https != null)),
                             registry);
             var server =
                     new ConsoleServer(
                             address.toSocketAddress(),
-                            originValidator(config, address),
+                            https,
+                            originValidator(config, address).allowing(certificateNames(tls)),
                             dependencies);
-            LOG.info("The console is available at http://{}", address);
+            LOG.info(
+                    "The console is available at {}://{}",
+                    https == null ? "http" : "https",
+                    address);
             return Optional.of(new EmbeddedConsole(server, channel, inProcessServer));
         } catch (UncheckedIOException e) {
 
@@ -87,12 +106,41 @@ record EmbeddedConsole(
         }
     }
 
+    /// Returns the DNS names in the certificate that browsers see, such as that of a load balancer.
+    private static List<String> certificateNames(@Nullable NodeTls tls) {
+        var certificate =
+                tls == null ? null : tls.clientFacing().material().certificate().orElse(null);
+        try {
+            var names = certificate == null ? null : certificate.getSubjectAlternativeNames();
+            return Stream.ofNullable(names)
+                    .flatMap(Collection::stream)
+                    .filter(name -> name.getFirst().equals(DNS_NAME_TYPE))
+                    .map(name -> name.get(1).toString().toLowerCase(Locale.ROOT))
+                    .toList();
+        } catch (CertificateParsingException _) {
+            return List.of();
+        }
+    }
+
+    private static ConsoleLogin.Settings loginSettings(BrokerConfig config, boolean isHttps) {
+        return new ConsoleLogin.Settings(
+                config.clusterId(),
+                config.nodeId(),
+                isHttps,
+                config.get(BrokerConfigKey.CONSOLE_SESSION_IDLE_MS),
+                config.get(BrokerConfigKey.CONSOLE_SESSION_LIFETIME_MS));
+    }
+
     /// Allows `console.allowed.hosts`, the node's own host names, and that of the listener at
-    /// `address`.
+    /// `address`. Any port is allowed.
     static OriginValidator originValidator(BrokerConfig config, HostPort address) {
         var names = new HashSet<>(config.get(BrokerConfigKey.CONSOLE_ALLOWED_HOSTS));
         for (var each : List.of(address, config.listenAddress(), config.advertisedAddress())) {
             names.add(each.host().toLowerCase(Locale.ROOT));
+        }
+        var gateway = config.kafkaAdvertisedAddress();
+        if (gateway != null) {
+            names.add(gateway.host().toLowerCase(Locale.ROOT));
         }
         return new OriginValidator(Set.copyOf(names));
     }

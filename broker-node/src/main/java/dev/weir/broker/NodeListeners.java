@@ -124,7 +124,13 @@ record NodeListeners(
     Optional<EmbeddedConsole> openConsole(ServiceWiring services) {
         HttpServerDefaults.apply();
         return EmbeddedConsole.open(
-                config, services.services(), services.metadataReads(), state, authentication);
+                config,
+                services.services(),
+                services.metadataReads(),
+                state,
+                authentication,
+                tls,
+                https(Listener.CONSOLE));
     }
 
     /// Opens the Prometheus endpoint. Returns empty if `metrics.address` is not set.

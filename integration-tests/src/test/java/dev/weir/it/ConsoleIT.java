@@ -57,7 +57,8 @@ class ConsoleIT {
                     "group?name=billing",
                     "nodes",
                     "reassignments",
-                    "history");
+                    "history",
+                    "access");
 
     private static final List<String> STATES = List.of("accepted", "refused", "paid");
 

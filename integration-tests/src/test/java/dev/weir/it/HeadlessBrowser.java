@@ -48,6 +48,8 @@ final class HeadlessBrowser implements AutoCloseable {
         var capabilities = new JsonObject();
         capabilities.add("goog:chromeOptions", options);
         capabilities.add("goog:loggingPrefs", logs);
+        // Each secure cluster has a new certificate authority.
+        capabilities.addProperty("acceptInsecureCerts", true);
         // axe-core can take longer than the default of 30 s on a busy machine.
         var timeouts = new JsonObject();
         timeouts.addProperty("script", 100_000);

@@ -7,13 +7,13 @@ import dev.weir.broker.catalog.MetadataView;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.net.ApiErrorMapper;
-import dev.weir.broker.security.RequestContext;
 import dev.weir.client.ClientException;
 import dev.weir.client.WeirClient;
 
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
+import java.net.HttpURLConnection;
 import java.net.URI;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
@@ -36,18 +36,21 @@ final class ConsoleEventStream {
     /// detected by writing to it.
     private static final long KEEP_ALIVE_MS = 15_000;
 
+    /// The longest time for which an idle stream outlives its login.
+    private static final long LOGIN_CHECK_MS = 1_000;
+
     /// Changes within this interval are combined into one event.
     private static final long COALESCE_MS = 300;
 
     private final ConsoleServer.Dependencies dependencies;
     private final HttpExchange exchange;
-    private final RequestContext caller;
+    private final ConsoleCaller caller;
     private final QueryParameters query;
     private final String lastEventId;
     private final ServerSentEventWriter events;
 
     ConsoleEventStream(
-            ConsoleServer.Dependencies dependencies, HttpExchange exchange, RequestContext caller) {
+            ConsoleServer.Dependencies dependencies, HttpExchange exchange, ConsoleCaller caller) {
         this.caller = caller;
         this.dependencies = dependencies;
         this.exchange = exchange;
@@ -58,12 +61,12 @@ final class ConsoleEventStream {
         this.events = new ServerSentEventWriter(exchange);
     }
 
-    /// Sends events until the node shuts down or an error ends the stream.
+    /// Sends events until the node shuts down, the login ends, or an error ends the stream.
     ///
     /// @throws IOException if the browser has disconnected
     void run() throws IOException {
         var topic = query.get("topic");
-        try (var client = topic.isEmpty() ? null : dependencies.clients().apply(caller);
+        try (var client = topic.isEmpty() ? null : dependencies.clients().apply(caller.context());
                 var tail = client == null ? null : openTail(client, topic)) {
             events.start();
             streamEvents(tail);
@@ -77,8 +80,15 @@ final class ConsoleEventStream {
     }
 
     /// Sends an error as the HTTP response or, if the stream has already started, as its last
-    /// event.
+    /// event. A browser gets a denial as an event too: `EventSource` hides the response's status,
+    /// so the page would keep retrying.
     private void sendError(ConsoleResponse error) throws IOException {
+        boolean isDenied = error.status() == HttpURLConnection.HTTP_FORBIDDEN;
+        if (isDenied
+                && !events.hasStarted()
+                && OriginValidator.isBrowser(exchange.getRequestHeaders())) {
+            events.start();
+        }
         if (events.hasStarted()) {
             events.send("refused", "", error.body().toStringUtf8());
         } else {
@@ -97,7 +107,7 @@ final class ConsoleEventStream {
     }
 
     private MetadataView view() {
-        return dependencies.metadata().view(caller);
+        return dependencies.metadata().view(caller.context());
     }
 
     private boolean hasLeader(String topic, int partition) {
@@ -112,6 +122,7 @@ final class ConsoleEventStream {
         events.send("begin", eventId(sentOffset, tail), "{}");
         CompletableFuture<?> next = null;
         while (dependencies.state().stage() != NodeReadiness.Stage.STOPPING) {
+            requireValidLogin();
             long offset = view().offset();
             if (offset != sentOffset) {
                 sentOffset = offset;
@@ -119,6 +130,7 @@ final class ConsoleEventStream {
             }
             if (tail != null) {
                 var found = tail.poll(COALESCE_MS);
+                requireValidLogin();
                 if (found.isPresent()) {
                     events.send("records", eventId(sentOffset, tail), found.get());
                 }
@@ -133,11 +145,17 @@ final class ConsoleEventStream {
         }
     }
 
-    /// Waits for the next image, up to the keep-alive interval. The caller reuses the future after
-    /// a timeout, because each one stays in the metadata source's list of waiters.
-    private static void await(CompletableFuture<?> next) throws InterruptedException {
+    private void requireValidLogin() {
+        if (!caller.isValid().getAsBoolean()) {
+            throw new ApiException(ConsoleCaller.EXPIRED);
+        }
+    }
+
+    /// Waits for the next image, for a limited time. The caller reuses the future after a timeout,
+    /// because each one stays in the metadata source's list of waiters.
+    private void await(CompletableFuture<?> next) throws InterruptedException {
         try {
-            next.get(KEEP_ALIVE_MS, TimeUnit.MILLISECONDS);
+            next.get(caller.isAnonymous() ? KEEP_ALIVE_MS : LOGIN_CHECK_MS, TimeUnit.MILLISECONDS);
         } catch (TimeoutException | ExecutionException ignored) {
             // Nothing changed, or the node is shutting down.
         }

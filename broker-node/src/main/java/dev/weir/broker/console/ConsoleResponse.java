@@ -19,6 +19,7 @@ import java.io.IOException;
 record ConsoleResponse(int status, String contentType, ByteString body) {
 
     private static final String JSON = "application/json";
+    private static final int UNAUTHORIZED = 401;
 
     static ConsoleResponse json(String text) {
         return new ConsoleResponse(200, JSON, ByteString.copyFromUtf8(text));
@@ -52,7 +53,7 @@ record ConsoleResponse(int status, String contentType, ByteString body) {
         return switch (code) {
             case OK -> 200;
             case INVALID_ARGUMENT, FAILED_PRECONDITION, OUT_OF_RANGE -> 400;
-            case UNAUTHENTICATED -> 401;
+            case UNAUTHENTICATED -> UNAUTHORIZED;
             case PERMISSION_DENIED -> 403;
             case NOT_FOUND -> 404;
             case ALREADY_EXISTS, ABORTED -> 409;
@@ -67,6 +68,14 @@ record ConsoleResponse(int status, String contentType, ByteString body) {
 
     void send(HttpExchange exchange) throws IOException {
         exchange.getResponseHeaders().set("Content-Type", contentType);
+        if (status == UNAUTHORIZED) {
+            // A Basic challenge would make a browser open its own password dialog.
+            var challenge =
+                    OriginValidator.isBrowser(exchange.getRequestHeaders())
+                            ? "Bearer realm=\"weir\""
+                            : "Basic realm=\"weir\", charset=\"UTF-8\", Bearer realm=\"weir\"";
+            exchange.getResponseHeaders().set("WWW-Authenticate", challenge);
+        }
         boolean hasBody = !exchange.getRequestMethod().equals("HEAD") && !body.isEmpty();
         exchange.sendResponseHeaders(status, hasBody ? body.size() : -1);
         if (hasBody) {

@@ -4,13 +4,15 @@ package dev.weir.broker.console;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
 
 import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.net.ContextHeader;
-import dev.weir.broker.security.Authenticator;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.client.WeirClient;
 import dev.weir.metadata.config.Secret;
@@ -39,21 +41,23 @@ import java.util.regex.Pattern;
 /// server-sent events.
 ///
 /// ```
-/// GET  /                            the static pages
+/// GET  /                            the static pages; the login page without credentials
+/// POST /login, /logout              starts or ends a browser's session
+/// GET  /session                     the caller's name
 /// POST /weir.v1.SERVICE/METHOD      a unary API call, with JSON request and response
 /// POST /resend                      one step of copying matching records to another topic
 /// GET  /events                      metadata changes and new records, as server-sent events
 /// GET  /schemas/ID                  a schema from the configured schema registry
 /// ```
 ///
+/// Everything but the login page requires the credentials that [ConsoleLogin] asks for, and runs as
+/// their principal.
+///
 /// Each request runs on its own virtual thread. The numbers of concurrent calls and streams are
 /// limited, and requests beyond the limits are rejected.
 public final class ConsoleServer implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ConsoleServer.class);
-
-    /// The protocol name in the request context of console calls.
-    private static final String PROTOCOL = "console";
 
     private static final int BACKLOG = 64;
 
@@ -64,7 +68,8 @@ public final class ConsoleServer implements AutoCloseable {
             "default-src 'self'; object-src 'none'; base-uri 'none'; form-action 'none';"
                     + " frame-ancestors 'none'";
 
-    private static final Pattern SCHEMA_PATH = Pattern.compile("/schemas/\\d{1,10}");
+    private static final Pattern QUERY_PATH =
+            Pattern.compile("/(session|events|schemas/\\d{1,10})");
 
     private final HttpServer server;
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
@@ -72,6 +77,7 @@ public final class ConsoleServer implements AutoCloseable {
     private final Semaphore streams = new Semaphore(MAX_STREAMS);
     private final OriginValidator originValidator;
     private final Dependencies dependencies;
+    private final ConsoleLogin login;
     private final StaticFileHandler staticFiles = new StaticFileHandler();
     private final JsonGrpcBridge bridge;
     private final SchemaRegistryClient schemas;
@@ -91,17 +97,22 @@ public final class ConsoleServer implements AutoCloseable {
             Function<RequestContext, WeirClient> clients,
             MetadataReadService metadata,
             NodeReadiness state,
-            Authenticator authenticator,
+            ConsoleLogin login,
             @Nullable Secret<URI> schemaRegistry) {}
 
     /// Binds the address and starts serving.
     ///
+    /// @param https null for plain HTTP
     /// @param originValidator decides which browser requests are accepted
     /// @throws UncheckedIOException if the address cannot be bound
     public ConsoleServer(
-            InetSocketAddress address, OriginValidator originValidator, Dependencies dependencies) {
+            InetSocketAddress address,
+            @Nullable HttpsConfigurator https,
+            OriginValidator originValidator,
+            Dependencies dependencies) {
         this.originValidator = originValidator;
         this.dependencies = dependencies;
+        this.login = dependencies.login;
         this.bridge = new JsonGrpcBridge(dependencies.services);
         this.schemas =
                 new SchemaRegistryClient(
@@ -110,7 +121,7 @@ public final class ConsoleServer implements AutoCloseable {
                                 : dependencies.schemaRegistry.reveal());
         this.resender = new ResendHandler(dependencies.clients);
         try {
-            server = HttpServer.create(address, BACKLOG);
+            server = https == null ? HttpServer.create(address, BACKLOG) : bind(address, https);
         } catch (IOException e) {
             threads.shutdown();
             throw new UncheckedIOException(e);
@@ -118,6 +129,13 @@ public final class ConsoleServer implements AutoCloseable {
         server.setExecutor(threads);
         server.createContext("/", this::handle);
         server.start();
+    }
+
+    private static HttpServer bind(InetSocketAddress address, HttpsConfigurator https)
+            throws IOException {
+        var server = HttpsServer.create(address, BACKLOG);
+        server.setHttpsConfigurator(https);
+        return server;
     }
 
     /// Returns the bound address.
@@ -147,20 +165,20 @@ public final class ConsoleServer implements AutoCloseable {
         }
     }
 
+    /// `Strict-Transport-Security` is omitted: it would apply to every port of the host.
     private static void addSecurityHeaders(Headers headers) {
         headers.set("Content-Security-Policy", CONTENT_POLICY);
         headers.set("X-Content-Type-Options", "nosniff");
         headers.set("Referrer-Policy", "no-referrer");
         headers.set("Cross-Origin-Resource-Policy", "same-origin");
-        // Pages change with the node's version, so browsers must revalidate them. The ETag makes
-        // that cheap.
-        headers.set("Cache-Control", "no-cache");
+        // Records must not remain in the browser's cache after a logout.
+        headers.set("Cache-Control", "no-store");
     }
 
     private void route(HttpExchange exchange) throws IOException {
         var path = exchange.getRequestURI().getPath();
         var headers = exchange.getRequestHeaders();
-        boolean isQuery = path.equals("/events") || SCHEMA_PATH.matcher(path).matches();
+        boolean isQuery = QUERY_PATH.matcher(path).matches();
         var rejection =
                 exchange.getRequestMethod().equals("POST")
                         ? originValidator.checkCall(headers)
@@ -172,50 +190,88 @@ public final class ConsoleServer implements AutoCloseable {
                     .send(exchange);
             return;
         }
-        switch (exchange.getRequestMethod()) {
-            case "GET", "HEAD" -> {
-                if (!isQuery) {
-                    exchange.getResponseHeaders().set("Set-Cookie", OriginValidator.SET_COOKIE);
-                    staticFiles.serve(exchange, path);
-                } else if (path.equals("/events")) {
-                    streamEvents(exchange);
-                } else {
-                    schemas.find(path.substring(path.lastIndexOf('/') + 1)).send(exchange);
+        try {
+            switch (exchange.getRequestMethod()) {
+                case "GET", "HEAD" -> {
+                    if (isQuery) {
+                        query(exchange, path, login.identify(exchange));
+                    } else {
+                        servePage(exchange, path);
+                    }
+                }
+                case "POST" -> post(exchange, path);
+                default -> {
+                    exchange.getResponseHeaders().set("Allow", "GET, HEAD, POST");
+                    ConsoleResponse.text(405, "method not allowed; use GET, HEAD or POST")
+                            .send(exchange);
                 }
             }
-            case "POST" -> call(exchange, path.substring(1));
+        } catch (ApiException e) {
+            ConsoleResponse.of(e.error()).send(exchange);
+        }
+    }
+
+    /// Serves the login page in place of the console, without a redirect. The browser thus keeps
+    /// its URL, including a proxy's path prefix and the fragment that names the page.
+    private void servePage(HttpExchange exchange, String path) throws IOException {
+        exchange.getResponseHeaders().set("Set-Cookie", OriginValidator.SET_COOKIE);
+        try {
+            if (!StaticFileHandler.isPublic(path)) {
+                var _ = login.identify(exchange);
+            }
+        } catch (ApiException refused) {
+            if (!StaticFileHandler.isIndex(path)) {
+                throw refused;
+            }
+            staticFiles.serveLogin(exchange);
+            return;
+        }
+        staticFiles.serve(exchange, path);
+    }
+
+    private void query(HttpExchange exchange, String path, ConsoleCaller caller)
+            throws IOException {
+        switch (path) {
+            case "/session" -> ConsoleLogin.describe(caller).send(exchange);
+            case "/events" -> streamEvents(exchange, caller);
             default -> {
-                exchange.getResponseHeaders().set("Allow", "GET, HEAD, POST");
-                ConsoleResponse.text(405, "method not allowed; use GET, HEAD or POST")
-                        .send(exchange);
+                dependencies.metadata.requireSchemaAccess(caller.context());
+                schemas.find(path.substring(path.lastIndexOf('/') + 1)).send(exchange);
             }
         }
     }
 
-    private void call(HttpExchange exchange, String method) throws IOException {
+    private void post(HttpExchange exchange, String path) throws IOException {
+        // An HTML form on a foreign page can send text that looks like JSON, but not this type.
+        var type = String.valueOf(exchange.getRequestHeaders().getFirst("Content-Type"));
+        if (!type.replaceFirst(";.*", "").strip().equalsIgnoreCase("application/json")) {
+            ConsoleResponse.text(415, "Content-Type must be application/json").send(exchange);
+            return;
+        }
+        switch (path) {
+            case "/login" -> login.signIn(exchange).send(exchange);
+            case "/logout" -> login.signOut(exchange).send(exchange);
+            default -> call(exchange, path.substring(1), login.identify(exchange).context());
+        }
+    }
+
+    private void call(HttpExchange exchange, String method, RequestContext caller)
+            throws IOException {
         var rejection = dependencies.state.rejection();
         if (rejection.isPresent()) {
             ConsoleResponse.of(rejection.get()).send(exchange);
             return;
         }
         if (method.equals("resend")) {
-            calls.serve(exchange, body -> resender.handle(caller(exchange), body));
+            calls.serve(exchange, body -> resender.handle(caller, body));
             return;
         }
-        var callerHeaders = ContextHeader.interceptor(caller(exchange));
+        var callerHeaders = ContextHeader.interceptor(caller);
         var channel = ClientInterceptors.intercept(dependencies.channel, callerHeaders);
         calls.serve(exchange, body -> bridge.call(method, body, channel));
     }
 
-    private RequestContext caller(HttpExchange exchange) {
-        return RequestContext.ofConnection(
-                dependencies.authenticator.authenticate(exchange.getRemoteAddress()),
-                PROTOCOL,
-                exchange.getRemoteAddress(),
-                RequestContext.Source.CLIENT);
-    }
-
-    private void streamEvents(HttpExchange exchange) throws IOException {
+    private void streamEvents(HttpExchange exchange, ConsoleCaller caller) throws IOException {
         if (!streams.tryAcquire()) {
             ConsoleResponse.of(
                             overloaded(
@@ -226,7 +282,7 @@ public final class ConsoleServer implements AutoCloseable {
             return;
         }
         try {
-            new ConsoleEventStream(dependencies, exchange, caller(exchange)).run();
+            new ConsoleEventStream(dependencies, exchange, caller).run();
         } finally {
             streams.release();
         }

@@ -38,12 +38,6 @@ final class HttpCallLimiter {
 
     /// Reads the request body, passes it to `call`, and sends the result. Blocks until it is sent.
     void serve(HttpExchange exchange, Function<String, ConsoleResponse> call) throws IOException {
-        // An HTML form on a foreign page can send text that looks like JSON, but not this type.
-        var type = String.valueOf(exchange.getRequestHeaders().getFirst("Content-Type"));
-        if (!type.replaceFirst(";.*", "").strip().equalsIgnoreCase("application/json")) {
-            ConsoleResponse.text(415, "Content-Type must be application/json").send(exchange);
-            return;
-        }
         try (var permits = new Permits()) {
             send(exchange, execute(exchange, call, permits));
         }

@@ -10,6 +10,8 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Protects the console and the metrics endpoint against cross-site requests and DNS rebinding by
 /// other web pages in the operator's browser. Each method returns the reason to reject a request,
@@ -36,6 +38,13 @@ public record OriginValidator(Set<String> allowedHosts) {
 
     private static final Optional<String> CROSS_SITE =
             Optional.of("cross-origin requests to this node are not allowed");
+
+    /// Returns a validator that also allows `hosts`, which are in lower case.
+    public OriginValidator allowing(List<String> hosts) {
+        return new OriginValidator(
+                Stream.concat(allowedHosts.stream(), hosts.stream())
+                        .collect(Collectors.toUnmodifiableSet()));
+    }
 
     /// Checks a request for a static page. These alone can be reached by a link from another site.
     Optional<String> checkPage(Headers headers) {
@@ -64,9 +73,11 @@ public record OriginValidator(Set<String> allowedHosts) {
         return isBrowser(headers) ? checkCall(headers) : Optional.empty();
     }
 
+    /// Returns whether a browser has sent the request.
+    ///
     /// Some browsers let a page replace `User-Agent` in same-origin requests, but they still send
     /// `Accept-Language`, which scrapers and command-line tools do not.
-    private static boolean isBrowser(Headers headers) {
+    static boolean isBrowser(Headers headers) {
         var agent = headers.getFirst("User-Agent");
         var language = headers.getFirst("Accept-Language");
         return (agent != null && agent.startsWith("Mozilla/"))

@@ -11,6 +11,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 
@@ -18,6 +19,12 @@ import java.util.regex.Pattern;
 final class StaticFileHandler {
 
     private static final String INDEX_FILE = "index.html";
+    private static final String LOGIN_FILE = "login.html";
+
+    /// The login page and its assets, which are served without credentials.
+    static final Set<String> LOGIN_FILES =
+            Set.of(LOGIN_FILE, "login.js", "console.css", "mark.svg");
+
     private static final Pattern NAME = Pattern.compile("/([a-z0-9-]+\\.([a-z]+))?");
 
     private static final Map<String, String> CONTENT_TYPES =
@@ -35,12 +42,30 @@ final class StaticFileHandler {
     /// @param etag a hash of the content, so it is the same on all nodes of one version
     private record StaticFile(ConsoleResponse response, String etag) {}
 
+    /// Returns whether `path` names one of [#LOGIN_FILES].
+    static boolean isPublic(String path) {
+        return path.startsWith("/") && LOGIN_FILES.contains(path.substring(1));
+    }
+
+    /// Returns whether `path` names the console's page, as opposed to one of its assets.
+    static boolean isIndex(String path) {
+        return path.equals("/") || path.equals("/" + INDEX_FILE);
+    }
+
+    /// Serves the login page, whatever the request's path.
+    void serveLogin(HttpExchange exchange) throws IOException {
+        serve(exchange, "/" + LOGIN_FILE);
+    }
+
     void serve(HttpExchange exchange, String path) throws IOException {
         var staticFile = find(path);
         if (staticFile == null) {
             ConsoleResponse.text(404, "page not found").send(exchange);
             return;
         }
+        // Pages change with the node's version, so browsers must revalidate them. The ETag makes
+        // that cheap.
+        exchange.getResponseHeaders().set("Cache-Control", "no-cache");
         exchange.getResponseHeaders().set("ETag", staticFile.etag);
         if (staticFile.etag.equals(exchange.getRequestHeaders().getFirst("If-None-Match"))) {
             exchange.sendResponseHeaders(304, -1);

@@ -9,12 +9,18 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
-/// Checks the console's static files without a browser, for total size, unsafe JavaScript, absolute
-/// URLs and unresolved imports.
+/// Checks the console's static files without a browser, for download size, unsafe JavaScript,
+/// absolute URLs and unresolved imports.
 class ConsoleAssetsTest {
 
     private static final Path PAGES = Path.of("src/main/resources/console");
@@ -22,7 +28,15 @@ class ConsoleAssetsTest {
     /// Unmodified third-party files. Their licences are in `licences.txt`.
     private static final Set<String> THIRD_PARTY = Set.of("preact.js", "uplot.js", "uplot.css");
 
-    private static final long MAX_BYTES = 300_000;
+    private static final Pattern STATIC_IMPORT = Pattern.compile("from \"\\./([a-z]+\\.js)\"");
+    private static final Pattern LAZY_PAGE =
+            Pattern.compile("import\\(\"\\./([a-z]+\\.js)\"\\), \"(\\w+)\"");
+
+    /// The limits on what a browser with an empty cache downloads to show one page.
+    private static final long MAX_PAGE_BYTES = 300_000;
+
+    private static final long MAX_OVERVIEW_BYTES = 150_000;
+    private static final long MAX_LOGIN_BYTES = 25_000;
 
     private static TreeMap<String, String> files() throws IOException {
         var files = new TreeMap<String, String>();
@@ -35,14 +49,45 @@ class ConsoleAssetsTest {
         return files;
     }
 
-    @Test
-    void assetsStayWithinSizeLimit() throws IOException {
-        long bytes =
-                files().values().stream()
-                        .mapToLong(text -> text.getBytes(StandardCharsets.UTF_8).length)
-                        .sum();
+    /// Returns the size of the named files and of all that they import statically.
+    private static long downloadBytes(Map<String, String> files, Collection<String> names) {
+        var needed = new HashSet<String>();
+        var pending = new ArrayDeque<>(names);
+        while (!pending.isEmpty()) {
+            var name = pending.poll();
+            if (needed.add(name)) {
+                STATIC_IMPORT
+                        .matcher(files.get(name))
+                        .results()
+                        .forEach(found -> pending.add(found.group(1)));
+            }
+        }
+        return needed.stream()
+                .mapToLong(name -> files.get(name).getBytes(StandardCharsets.UTF_8).length)
+                .sum();
+    }
 
-        assertThat(bytes).isLessThan(MAX_BYTES);
+    @Test
+    void everyPageStaysWithinItsDownloadLimit() throws IOException {
+        var files = files();
+        var overview =
+                List.of(
+                        "index.html",
+                        "mark.svg",
+                        "console.css",
+                        "console.js",
+                        "uplot.js",
+                        "uplot.css");
+        var pages = LAZY_PAGE.matcher(files.get("console.js")).results().toList();
+
+        assertThat(downloadBytes(files, StaticFileHandler.LOGIN_FILES)).isLessThan(MAX_LOGIN_BYTES);
+        assertThat(downloadBytes(files, overview)).isLessThan(MAX_OVERVIEW_BYTES);
+        assertThat(pages).hasSizeGreaterThan(6);
+        for (var page : pages) {
+            var names = Stream.concat(overview.stream(), Stream.of(page.group(1))).toList();
+            assertThat(files.get(page.group(1))).contains("export function " + page.group(2) + "(");
+            assertThat(downloadBytes(files, names)).as(page.group(1)).isLessThan(MAX_PAGE_BYTES);
+        }
     }
 
     @Test

@@ -3,6 +3,7 @@ package dev.weir.broker.console;
 
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -31,6 +32,10 @@ final class ServerSentEventReader implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    ServerSentEventReader(InputStream stream) {
+        lines = new BufferedReader(new InputStreamReader(stream, StandardCharsets.UTF_8));
     }
 
     Event next() {

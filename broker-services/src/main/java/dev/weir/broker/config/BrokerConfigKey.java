@@ -203,9 +203,9 @@ public record BrokerConfigKey<T>(
                     ConfigValueType.address(),
                     "",
                     null,
-                    "The address on which the web console is served over HTTP. If not set:"
-                        + " `127.0.0.1:9404`, and the node runs without the console if that port is"
-                        + " in use.");
+                    "The address on which the web console is served, over HTTPS if `tls.dir` is"
+                            + " set. If not set: `127.0.0.1:9404`, and the node runs without the"
+                            + " console if that port is in use.");
     public static final BrokerConfigKey<List<String>> CONSOLE_ALLOWED_HOSTS =
             optional(
                     "console.allowed.hosts",
@@ -217,6 +217,22 @@ public record BrokerConfigKey<T>(
                         + " `localhost` are always allowed. Requests for any other name are"
                         + " rejected, so that a malicious website cannot reach the console through"
                         + " a user's browser (DNS rebinding).");
+    public static final BrokerConfigKey<Long> CONSOLE_SESSION_IDLE_MS =
+            optional(
+                    "console.session.idle.ms",
+                    ConfigValueType.longInteger(1_000, 365 * DAY_MS),
+                    "ms",
+                    "3600000",
+                    "The time without activity of the user after which a console session ends. The"
+                            + " automatic refreshes of an unattended page are not activity.");
+    public static final BrokerConfigKey<Long> CONSOLE_SESSION_LIFETIME_MS =
+            optional(
+                    "console.session.lifetime.ms",
+                    ConfigValueType.longInteger(1_000, 365 * DAY_MS),
+                    "ms",
+                    "43200000",
+                    "The time after a login at which a console session ends, even if it is in"
+                            + " use.");
     public static final BrokerConfigKey<Secret<URI>> SCHEMA_REGISTRY_URL =
             optional(
                     "schema.registry.url",

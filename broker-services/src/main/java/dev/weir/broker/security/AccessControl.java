@@ -74,15 +74,27 @@ public final class AccessControl {
     ///
     /// @throws ApiException `ACL_DENIED` if not
     public void requireAnyWrite(RequestContext caller, ClusterImage image) {
-        if (allows(caller, Operation.IDEMPOTENT_WRITE, CLUSTER)) {
-            return;
+        if (!allows(caller, Operation.IDEMPOTENT_WRITE, CLUSTER)) {
+            requireAnyTopic(caller, Operation.WRITE, image);
         }
+    }
+
+    /// Checks that the caller may read at least one topic.
+    ///
+    /// @throws ApiException `ACL_DENIED` if not
+    public void requireAnyRead(RequestContext caller, ClusterImage image) {
+        if (caller.principal() instanceof Principal.User) {
+            requireAnyTopic(caller, Operation.READ, image);
+        }
+    }
+
+    private void requireAnyTopic(RequestContext caller, Operation operation, ClusterImage image) {
         var topics =
                 image.topics().all().stream()
                         .map(TopicImage::name)
                         .filter(name -> !TopicNameValidator.isInternal(name));
-        if (!authorizer.allowsAnyTopic(caller, Operation.WRITE, topics)) {
-            throw deny(caller, "WRITE any topic", DeniedResource.CLUSTER);
+        if (!authorizer.allowsAnyTopic(caller, operation, topics)) {
+            throw deny(caller, operation + " any topic", DeniedResource.CLUSTER);
         }
     }
 

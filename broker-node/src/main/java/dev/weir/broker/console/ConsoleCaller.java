@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.console;
+
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.security.RequestContext;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.function.BooleanSupplier;
+
+/// The authenticated sender of a request to the console.
+///
+/// @param isAnonymous whether it presented no credentials, which an open client listener allows
+/// @param session its session, or null if each of its requests carries credentials
+/// @param isValid becomes false when the session ends or the credentials expire; never blocks
+record ConsoleCaller(
+        RequestContext context,
+        boolean isAnonymous,
+        SessionStore.@Nullable Session session,
+        BooleanSupplier isValid) {
+
+    /// The error for a caller whose login is no longer valid.
+    static final ApiError EXPIRED =
+            ApiError.of(
+                    ErrorReason.CREDENTIALS_EXPIRED,
+                    "the session has ended or the credentials have expired; sign in again");
+}

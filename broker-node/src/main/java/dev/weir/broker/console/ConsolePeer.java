@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.console;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpsExchange;
+
+import dev.weir.broker.security.CertificateIdentity;
+
+import org.jspecify.annotations.Nullable;
+
+import java.net.InetSocketAddress;
+import java.security.cert.X509Certificate;
+
+/// The other end of a connection to the console. No other class reads the address or the
+/// certificate from an exchange. Headers such as `X-Forwarded-For` are never used, because any
+/// client can send them.
+///
+/// @param certificate the client certificate that the TLS handshake verified, if any
+record ConsolePeer(InetSocketAddress address, @Nullable X509Certificate certificate) {
+
+    static ConsolePeer of(HttpExchange exchange) {
+        return new ConsolePeer(
+                exchange.getRemoteAddress(),
+                exchange instanceof HttpsExchange https
+                        ? CertificateIdentity.peerCertificate(https.getSSLSession()).orElse(null)
+                        : null);
+    }
+}

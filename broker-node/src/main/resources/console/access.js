@@ -1,0 +1,167 @@
+// The access page: ACLs, users, quotas and the audit log.
+import { html, useEffect, useMemo, useRef, useState } from "./preact.js";
+import { isDenied, poll, useCall, useLive } from "./api.js";
+import { ErrorBanner, link, Pagination, SearchInput, setParams, SkeletonRows, Status, Time } from "./components.js";
+import { AclCells, aclText, DeleteAcl, NewAcl, toRow } from "./acls.js";
+import { count, rate, second, timeOrDate } from "./format.js";
+
+const PAGE_SIZE = 100;
+
+// A list can take several calls, and most metadata changes do not affect it.
+const MIN_RELOAD_INTERVAL_MS = 10000;
+
+// Returns all pages of a list of the SecurityService, reloaded after metadata changes. `field` names the items in a
+// response.
+function useList(method, field) {
+  const [state, setState] = useState({}),
+    [version, setVersion] = useState(0),
+    reload = useRef({ lastMs: 0 }).current;
+  const refresh = () => setVersion(n => n + 1);
+  const refreshLater = () =>
+    (reload.timer ??= setTimeout(refresh, reload.lastMs + MIN_RELOAD_INTERVAL_MS - Date.now()));
+  useEffect(() => {
+    const controller = new AbortController();
+    Object.assign(reload, { lastMs: Date.now(), timer: undefined });
+    const load = async () => {
+      const items = [];
+      let pageToken;
+      do {
+        const page = await poll("SecurityService/" + method, { pageToken }, controller.signal);
+        items.push(...(page[field] || []));
+        pageToken = page.nextPageToken;
+      } while (pageToken);
+      setState({ items, atMs: Date.now() });
+    };
+    load().catch(error => {
+      if (controller.signal.aborted) return;
+      setState(previous => (isDenied(error) ? { error } : { ...previous, error }));
+      if (!isDenied(error)) refreshLater();
+    });
+    return () => {
+      clearTimeout(reload.timer);
+      controller.abort();
+    };
+  }, [version]);
+  useLive(name => name === "change" && !isDenied(state.error) && refreshLater());
+  return { ...state, refresh };
+}
+
+// A table that the browser filters and paginates. `textOf` returns the text of an item that the filter's words must be
+// in. The children are shown if there are no items at all.
+function FilteredTable({ list, values, subject, hint, header, textOf, cellsOf, actions, children }) {
+  const { items, error, atMs } = list,
+    { q = "" } = values,
+    words = q.toLowerCase().split(/\s+/).filter(Boolean);
+  const entries = useMemo(() => items?.map(item => [textOf(item), item]), [items]);
+  if (isDenied(error)) return html`<${ErrorBanner} error=${error}/>`;
+  const matches = entries?.filter(([text]) => words.every(word => text.toLowerCase().includes(word))),
+    skip = values.skip > 0 && values.skip < matches?.length ? Math.floor(values.skip) : 0,
+    shown = matches?.slice(skip, skip + PAGE_SIZE);
+  return html`<${ErrorBanner} error=${error} atMs=${atMs}/>
+    <section class="panel">
+      <search class="row"><${SearchInput} value=${q} hint=${hint} label=${`Filter ${subject}`} onInput=${text => setParams({ q: text, skip: "" })}/>${actions}</search>
+      <table><thead><tr>${header}</tr></thead>
+        <tbody>${shown ? shown.map(([text, item]) => html`<tr key=${text}>${cellsOf(item)}</tr>`) : html`<${SkeletonRows} columns=${header.length}/>`}</tbody></table>
+      ${shown?.length === 0 && (items.length ? html`<p class="empty">No ${subject} match.</p>` : html`<div class="empty stack">${children}</div>`)}
+      <${Pagination} skip=${skip} max=${PAGE_SIZE} shown=${shown?.length || 0} matches=${matches?.length || 0} onSkip=${n => setParams({ skip: n || "" }, true)}/>
+    </section>`;
+}
+
+function Acls({ values }) {
+  const list = useList("ListAcls", "acls"),
+    [isCreating, setCreating] = useState(false),
+    [deleting, setDeleting] = useState();
+  const close = () => {
+    setCreating(false);
+    setDeleting();
+    list.refresh();
+  };
+  const cellsOf = acl => {
+    const row = toRow(acl);
+    return html`<${AclCells} row=${row}/><td class="n"><button class="link" aria-label=${`Delete ${aclText(row)}`} onClick=${() => setDeleting(row)}>Delete…</button></td>`;
+  };
+  return html`<${FilteredTable} list=${list} values=${values} subject="ACLs" hint="User, operation, resource or host" textOf=${acl => aclText(toRow(acl))} cellsOf=${cellsOf}
+      header=${html`<th>Principal</th><th class="wide-only">Permission</th><th>Operation</th><th class="fill">Resource</th><th class="wide-only">Host</th><td></td>`}
+      actions=${html`<button class="primary" onClick=${() => setCreating(true)}>New ACL</button>`}>
+      <p>No ACLs yet. Without an ACL, a user may do nothing.</p><code>weir acl grant alice --read 'orders*'</code></>
+    ${isCreating && html`<${NewAcl} onClose=${close}/>`}
+    ${deleting && html`<${DeleteAcl} row=${deleting} onClose=${close}/>`}`;
+}
+
+function Users({ values }) {
+  const cellsOf = ({ name, credentials = [] }) => html`<th scope="row" class="fill">${name}</th>
+    <td class="wide-only">${credentials.map(each => each.mechanism).join(", ")}</td>
+    <td class="n"><a href=${link("access", { q: "User:" + name })} aria-label=${`ACLs of ${name}`}>ACLs</a></td>`;
+  return html`<${FilteredTable} list=${useList("ListUsers", "users")} values=${values} subject="users" hint="Filter by name" textOf=${user => user.name} cellsOf=${cellsOf}
+      header=${html`<th class="fill">User</th><th class="wide-only">Password mechanisms</th><td></td>`}>
+    <p>No user has a password. Users with a certificate or a token need none.</p><code>weir user create alice</code></>`;
+}
+
+const QUOTA_RATES = ["producer_byte_rate", "consumer_byte_rate"];
+const entityNames = ({ userName, defaultUser, clientId, defaultClientId }) => [
+  userName ?? (defaultUser ? "<default>" : "–"),
+  clientId ?? (defaultClientId ? "<default>" : "–"),
+];
+
+function Quotas({ values }) {
+  const cellsOf = ({ entity, limits = {} }) => {
+    const [user, client] = entityNames(entity),
+      others = Object.entries(limits).filter(([key]) => !QUOTA_RATES.includes(key));
+    return html`<th scope="row"><span class="clip" title=${user}>${user}</span></th><td class="fill" title=${client}>${client}</td>
+      ${QUOTA_RATES.map(key => html`<td class="n">${rate(limits[key])}</td>`)}
+      <td class="wide-only">${others.map(([key, value]) => `${key}=${value}`).join(", ") || "–"}</td>`;
+  };
+  return html`<${FilteredTable} list=${useList("ListQuotas", "quotas")} values=${values} subject="quotas" hint="User or client id" textOf=${quota => entityNames(quota.entity).join(" ")} cellsOf=${cellsOf}
+      header=${html`<th>User</th><th class="fill">Client id</th><th class="n" title="On each node">Produce</th><th class="n" title="On each node">Consume</th><th class="wide-only">Other limits</th>`}>
+    <p>No quotas. Clients are not throttled.</p><code>weir quota set --user alice --producer-byte-rate 10MiB</code></>`;
+}
+
+const EVENT_TYPES = {
+  AUDIT_EVENT_TYPE_LOGIN: ["healthy", "login"],
+  AUDIT_EVENT_TYPE_LOGIN_FAILED: ["degraded", "failed login"],
+  AUDIT_EVENT_TYPE_DENIED: ["degraded", "denied"],
+};
+
+function AuditRow({ event }) {
+  const [kind, label] = EVENT_TYPES[event.type] || ["unknown", "unknown"],
+    detail = [event.action, event.cause].filter(Boolean).join(": ");
+  return html`<tr><td><${Time} ms=${event.timeMs} as=${ms => timeOrDate(ms, second)}/></td><td><${Status} kind=${kind}>${label}</></td>
+    <td><span class="clip" title=${event.principal}>${event.principal || "–"}</span></td><td class="fill" title=${detail}>${detail}</td>
+    <td class="wide-only">${event.host || "–"}</td><td class="wide-only">${event.protocol}</td><td class="n wide-only">${event.nodeId || 0}</td><td class="n wide-only">${count(event.count)}</td></tr>`;
+}
+
+function AuditLog({ values }) {
+  const { q = "", before } = values,
+    { data, error, atMs } = useCall(
+      "AuditService/ListAuditEvents",
+      { filter: q.trim(), max: PAGE_SIZE, beforeOffset: before },
+      before ? 0 : 5000,
+    ),
+    older = data?.nextBeforeOffset;
+  if (isDenied(error)) return html`<${ErrorBanner} error=${error}/>`;
+  return html`<${ErrorBanner} error=${error} atMs=${atMs}/>
+    <section class="panel">
+      <search class="row"><${SearchInput} value=${q} hint="Words, such as alice denied" label="Filter the audit log" onInput=${text => setParams({ q: text, before: "" })}/></search>
+      <table><thead><tr><th>Time</th><th>Event</th><th>User</th><th class="fill">Details</th><th class="wide-only">Host</th><th class="wide-only">Protocol</th><th class="n wide-only">Node</th><th class="n wide-only">Count</th></tr></thead>
+        <tbody>${data ? data.events?.map(event => html`<${AuditRow} event=${event}/>`) : html`<${SkeletonRows} columns="8"/>`}</tbody></table>
+      ${data && !data.events && html`<p class="empty">No events${q ? " match" : ""}${older ? " in this part of the log" : ""}.</p>`}
+      ${(before || older) && html`<footer class="row note"><button class="push" disabled=${!before} onClick=${() => setParams({ before: "" }, true)}>Newest</button><button disabled=${!older} onClick=${() => setParams({ before: older }, true)}>Older</button></footer>`}
+    </section>`;
+}
+
+const TABS = [
+  ["", "ACLs", Acls],
+  ["users", "Users", Users],
+  ["quotas", "Quotas", Quotas],
+  ["audit", "Audit log", AuditLog],
+];
+
+export function Access({ values }) {
+  const [current, , Tab] = TABS.find(([tab]) => tab === values.tab) || TABS[0],
+    caller = useCall("SecurityService/WhoAmI", {}, 0).data;
+  return html`
+    <div class="page-header"><div><h1>Access</h1><p>A request needs an ACL that allows it and none that denies it. Super users may do everything.</p></div>
+      <nav class="tabs row" aria-label="Access">${TABS.map(([tab, title]) => html`<a class="btn" href=${link("access", { tab })} aria-current=${tab === current ? "page" : undefined}>${title}</a>`)}</nav></div>
+    ${caller && !caller.securityEnforced && html`<section class="panel"><ol class="findings"><li data-status="degraded"><div><h2>This node does not require credentials</h2><p>Clients without credentials may do everything, whatever the ACLs say. Set tls.dir, and remove client from insecure.listeners.</p></div></li></ol></section>`}
+    <${Tab} values=${values}/>`;
+}
