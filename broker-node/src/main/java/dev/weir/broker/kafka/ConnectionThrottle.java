@@ -121,9 +121,14 @@ final class ConnectionThrottle {
             InFlightRequest call,
             KafkaApiHandler<ProduceRequestData> next) {
         if (quotas.isActive()) {
-            produce.setClient(call.caller(), call.clientId());
+            // A first request is read before its client is known, so it has not waited.
+ boolean isNewClient = produce.setClient(call.caller(), call.clientId());
+ if ((isNewClient || isDraining) && produce.isAtDebtLimit()) {
+ call.disconnect("the client has exceeded its quota by too much");
+ return;
+ }
             // A producer that expects a response sends the request again.
-            if (isDraining && (request.acks() != 0 || produce.isAtDebtLimit())) {
+            if (isDraining && request.acks() != 0) {
                 call.completeWithoutResponse();
                 return;
             }

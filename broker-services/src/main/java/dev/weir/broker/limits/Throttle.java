@@ -56,12 +56,16 @@ public final class Throttle implements AutoCloseable {
     }
 
     /// Sets the client of the following requests.
-    public synchronized void setClient(RequestContext newCaller, String newClientId) {
-        if (!newCaller.principal().equals(caller.principal()) || !newClientId.equals(clientId)) {
+ ///
+ /// @return whether its principal or client id has changed
+ public synchronized boolean setClient(RequestContext newCaller, String newClientId) {
+ boolean isChanged = !newCaller.principal().equals(caller.principal()) || !newClientId.equals(clientId);
+ if (isChanged) {
             rules = null;
         }
         caller = newCaller;
         clientId = newClientId;
+ return isChanged;
     }
 
     /// Returns whether the next request or response may proceed.
