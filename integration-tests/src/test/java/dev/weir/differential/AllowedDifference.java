@@ -26,7 +26,11 @@ enum AllowedDifference {
                             && d.has("key_type", 1)
                             && d.weirFails(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)),
 
-    QUOTAS(d -> d.is(ApiKeys.ALTER_CLIENT_QUOTAS) && d.weirFails(Errors.INVALID_REQUEST)),
+    QUOTAS(
+            d ->
+                    d.is(ApiKeys.ALTER_CLIENT_QUOTAS)
+                            && d.has("key", key -> key.asText().equals("request_percentage"))
+                            && d.weirFails(Errors.INVALID_REQUEST)),
     BROKER_LOGGERS(
             d ->
                     d.is(ApiKeys.LIST_CONFIG_RESOURCES)

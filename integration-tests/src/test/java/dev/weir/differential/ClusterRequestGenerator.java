@@ -126,7 +126,8 @@ final class ClusterRequestGenerator {
         var operation =
                 object(
                         "key",
-                        choices.usually("producer_byte_rate", "other"),
+                        choices.usually(
+                                "producer_byte_rate", choices.oneOf("other", "request_percentage")),
                         "value",
                         choices.usually(1000.0, -1.0),
                         "remove",

@@ -122,11 +122,11 @@ final class ConnectionThrottle {
             KafkaApiHandler<ProduceRequestData> next) {
         if (quotas.isActive()) {
             // A first request is read before its client is known, so it has not waited.
- boolean isNewClient = produce.setClient(call.caller(), call.clientId());
- if ((isNewClient || isDraining) && produce.isAtDebtLimit()) {
- call.disconnect("the client has exceeded its quota by too much");
- return;
- }
+            boolean isNewClient = produce.setClient(call.caller(), call.clientId());
+            if ((isNewClient || isDraining) && produce.isAtDebtLimit()) {
+                call.disconnect("the client has exceeded its quota by too much");
+                return;
+            }
             // A producer that expects a response sends the request again.
             if (isDraining && request.acks() != 0) {
                 call.completeWithoutResponse();

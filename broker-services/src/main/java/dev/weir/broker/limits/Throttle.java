@@ -56,16 +56,17 @@ public final class Throttle implements AutoCloseable {
     }
 
     /// Sets the client of the following requests.
- ///
- /// @return whether its principal or client id has changed
- public synchronized boolean setClient(RequestContext newCaller, String newClientId) {
- boolean isChanged = !newCaller.principal().equals(caller.principal()) || !newClientId.equals(clientId);
- if (isChanged) {
+    ///
+    /// @return whether its principal or client id has changed
+    public synchronized boolean setClient(RequestContext newCaller, String newClientId) {
+        boolean isChanged =
+                !newCaller.principal().equals(caller.principal()) || !newClientId.equals(clientId);
+        if (isChanged) {
             rules = null;
         }
         caller = newCaller;
         clientId = newClientId;
- return isChanged;
+        return isChanged;
     }
 
     /// Returns whether the next request or response may proceed.

@@ -53,6 +53,7 @@ public record AdminHandlerRegistrar(
         registerReassignmentHandlers(handlers);
         new AclHandlers(adminServices.acls()).register(handlers);
         new ScramCredentialHandlers(adminServices.users()).register(handlers);
+new ClientQuotaHandlers(adminServices.quotas()).register(handlers);
         registerUnsupportedHandlers(handlers);
     }
 
@@ -150,6 +151,7 @@ public record AdminHandlerRegistrar(
                         new AlterPartitionReassignmentsHandler(reassignments, node));
     }
 
+
     private void registerUnsupportedHandlers(KafkaHandlerRegistry handlers) {
         handlers.register(
                         KafkaApi.LIST_TRANSACTIONS,
@@ -158,14 +160,6 @@ public record AdminHandlerRegistrar(
                 .register(
                         KafkaApi.DESCRIBE_TRANSACTIONS,
                         DescribeTransactionsRequestData::new,
-                        UnsupportedFeatureHandlers::handleTransactions)
-                .register(
-                        KafkaApi.DESCRIBE_CLIENT_QUOTAS,
-                        DescribeClientQuotasRequestData::new,
-                        UnsupportedFeatureHandlers::handleQuotas)
-                .register(
-                        KafkaApi.ALTER_CLIENT_QUOTAS,
-                        AlterClientQuotasRequestData::new,
-                        UnsupportedFeatureHandlers::handleQuotas);
+                        UnsupportedFeatureHandlers::handleTransactions);
     }
 }

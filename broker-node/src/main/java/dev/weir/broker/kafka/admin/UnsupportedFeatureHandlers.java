@@ -3,10 +3,6 @@ package dev.weir.broker.kafka.admin;
 
 import dev.weir.broker.kafka.KafkaCall;
 
-import org.apache.kafka.common.message.AlterClientQuotasRequestData;
-import org.apache.kafka.common.message.AlterClientQuotasResponseData;
-import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
-import org.apache.kafka.common.message.DescribeClientQuotasResponseData;
 import org.apache.kafka.common.message.DescribeTransactionsRequestData;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData.TransactionState;
@@ -14,11 +10,10 @@ import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.message.ListTransactionsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
-import java.util.List;
 import java.util.Set;
 
-/// Handles Kafka admin APIs for features that Weir does not support, such as transactions and
-/// quotas. Stateless.
+/// Handles Kafka admin APIs for features that Weir does not support, such as transactions.
+/// Stateless.
 ///
 /// Many tools call these APIs routinely and continue to work if they get a well-formed empty result
 /// or error.
@@ -55,27 +50,5 @@ final class UnsupportedFeatureHandlers {
         call.respond(response);
     }
 
-    static void handleQuotas(DescribeClientQuotasRequestData request, KafkaCall call) {
-        call.respond(
-                new DescribeClientQuotasResponseData().setErrorMessage(null).setEntries(List.of()));
-    }
 
-    static void handleQuotas(AlterClientQuotasRequestData request, KafkaCall call) {
-        var response = new AlterClientQuotasResponseData();
-        for (var entry : request.entries()) {
-            var result =
-                    new AlterClientQuotasResponseData.EntryData()
-                            .setErrorCode(Errors.INVALID_REQUEST.code())
-                            .setErrorMessage("Weir does not support client quotas");
-            for (var part : entry.entity()) {
-                var entity = new AlterClientQuotasResponseData.EntityData();
-                result.entity()
-                        .add(
-                                entity.setEntityType(part.entityType())
-                                        .setEntityName(part.entityName()));
-            }
-            response.entries().add(result);
-        }
-        call.respond(response);
-    }
 }

@@ -418,7 +418,11 @@ record KafkaRows(SecretTopicCluster cluster) {
                                         .setOperation((byte) 1)
                                         .setPermissionType((byte) 1)),
                 row(KafkaApi.DESCRIBE_CLIENT_QUOTAS, _ -> new DescribeClientQuotasRequestData()),
-                row(KafkaApi.ALTER_CLIENT_QUOTAS, _ -> new AlterClientQuotasRequestData()),
+                row(
+                        KafkaApi.ALTER_CLIENT_QUOTAS,
+                        _ ->
+                                new AlterClientQuotasRequestData()
+                                        .setEntries(List.of(quotaRemoval()))),
                 row(
                         KafkaApi.DESCRIBE_TRANSACTIONS,
                         _ ->
@@ -464,6 +468,20 @@ record KafkaRows(SecretTopicCluster cluster) {
                         _ ->
                                 new AlterUserScramCredentialsRequestData()
                                         .setDeletions(List.of(deletion))));
+}
+
+    private static AlterClientQuotasRequestData.EntryData quotaRemoval() {
+        var user =
+                new AlterClientQuotasRequestData.EntityData()
+                        .setEntityType("user")
+                        .setEntityName("carol");
+        var removal =
+                new AlterClientQuotasRequestData.OpData()
+                        .setKey("producer_byte_rate")
+                        .setRemove(true);
+        return new AlterClientQuotasRequestData.EntryData()
+                .setEntity(List.of(user))
+                .setOps(List.of(removal));
     }
 
     private List<Row> offsets() {

@@ -230,8 +230,8 @@ final class Requirements {
                 kafka(KafkaApi.DELETE_ACLS, "ALTER cluster"),
                 kafka(KafkaApi.DESCRIBE_USER_SCRAM_CREDENTIALS, "DESCRIBE cluster"),
                 kafka(KafkaApi.ALTER_USER_SCRAM_CREDENTIALS, "ALTER cluster"),
-                kafka(KafkaApi.DESCRIBE_CLIENT_QUOTAS),
-                kafka(KafkaApi.ALTER_CLIENT_QUOTAS));
+                kafka(KafkaApi.DESCRIBE_CLIENT_QUOTAS, "DESCRIBE_CONFIGS cluster"),
+                kafka(KafkaApi.ALTER_CLIENT_QUOTAS, "ALTER_CONFIGS cluster"));
     }
 
     private static Requirement grpc(String method, String... needs) {
