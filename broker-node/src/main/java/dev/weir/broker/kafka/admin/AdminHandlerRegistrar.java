@@ -10,14 +10,12 @@ import dev.weir.broker.kafka.KafkaHandlerRegistry;
 import dev.weir.broker.reassignment.ReassignmentService;
 import dev.weir.kafka.KafkaApi;
 
-import org.apache.kafka.common.message.AlterClientQuotasRequestData;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
-import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
@@ -53,7 +51,7 @@ public record AdminHandlerRegistrar(
         registerReassignmentHandlers(handlers);
         new AclHandlers(adminServices.acls()).register(handlers);
         new ScramCredentialHandlers(adminServices.users()).register(handlers);
-new ClientQuotaHandlers(adminServices.quotas()).register(handlers);
+        new ClientQuotaHandlers(adminServices.quotas()).register(handlers);
         registerUnsupportedHandlers(handlers);
     }
 
@@ -150,7 +148,6 @@ new ClientQuotaHandlers(adminServices.quotas()).register(handlers);
                         AlterPartitionReassignmentsRequestData::new,
                         new AlterPartitionReassignmentsHandler(reassignments, node));
     }
-
 
     private void registerUnsupportedHandlers(KafkaHandlerRegistry handlers) {
         handlers.register(

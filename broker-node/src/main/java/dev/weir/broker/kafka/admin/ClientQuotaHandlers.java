@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.kafka.KafkaApi;
-import dev.weir.broker.kafka.KafkaHandlerRegistry;
 import dev.weir.broker.admin.QuotaService;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.MessageSanitizer;
 import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.kafka.KafkaHandlerRegistry;
+import dev.weir.kafka.KafkaApi;
 import dev.weir.metadata.security.QuotaChange;
 import dev.weir.metadata.security.QuotaEntity;
 import dev.weir.metadata.security.QuotaKey;
@@ -42,10 +42,17 @@ record ClientQuotaHandlers(QuotaService quotas) {
     private static final byte MATCH_ANY = 2;
 
     void register(KafkaHandlerRegistry handlers) {
- handlers.register(KafkaApi.DESCRIBE_CLIENT_QUOTAS, DescribeClientQuotasRequestData::new, this::describe).register(KafkaApi.ALTER_CLIENT_QUOTAS, AlterClientQuotasRequestData::new, this::alter);
- }
+        handlers.register(
+                        KafkaApi.DESCRIBE_CLIENT_QUOTAS,
+                        DescribeClientQuotasRequestData::new,
+                        this::describe)
+                .register(
+                        KafkaApi.ALTER_CLIENT_QUOTAS,
+                        AlterClientQuotasRequestData::new,
+                        this::alter);
+    }
 
- private void describe(DescribeClientQuotasRequestData request, KafkaCall call) {
+    private void describe(DescribeClientQuotasRequestData request, KafkaCall call) {
         AdminBatch.executeOnCluster(
                 call,
                 () -> CompletableFuture.completedFuture(list(request, call)),

@@ -49,6 +49,4 @@ final class UnsupportedFeatureHandlers {
         }
         call.respond(response);
     }
-
-
 }

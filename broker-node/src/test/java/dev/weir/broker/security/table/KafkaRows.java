@@ -468,7 +468,7 @@ record KafkaRows(SecretTopicCluster cluster) {
                         _ ->
                                 new AlterUserScramCredentialsRequestData()
                                         .setDeletions(List.of(deletion))));
-}
+    }
 
     private static AlterClientQuotasRequestData.EntryData quotaRemoval() {
         var user =
