@@ -81,7 +81,7 @@ function Acls({ values }) {
     return html`<${AclCells} row=${row}/><td class="n"><button class="link" aria-label=${`Delete ${aclText(row)}`} onClick=${() => setDeleting(row)}>Delete…</button></td>`;
   };
   return html`<${FilteredTable} list=${list} values=${values} subject="ACLs" hint="User, operation, resource or host" textOf=${acl => aclText(toRow(acl))} cellsOf=${cellsOf}
-      header=${html`<th>Principal</th><th class="wide-only">Permission</th><th>Operation</th><th class="fill">Resource</th><th class="wide-only">Host</th><td></td>`}
+      header=${html`<th>Principal</th><th class="wide-only">Permission</th><th class="wide-only">Operation</th><th class="fill">Resource</th><th class="wide-only">Host</th><td></td>`}
       actions=${html`<button class="primary" onClick=${() => setCreating(true)}>New ACL</button>`}>
       <p>No ACLs yet. Without an ACL, a user may do nothing.</p><code>weir acl grant alice --read 'orders*'</code></>
     ${isCreating && html`<${NewAcl} onClose=${close}/>`}

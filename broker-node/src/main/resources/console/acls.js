@@ -32,8 +32,8 @@ export const aclText = row =>
 export const AclCells = ({ row }) => html`
   <th scope="row"><span class="clip" title=${row.principal}>${row.principal}</span></th>
   <td class="wide-only">${row.isDeny ? html`<${Status} kind="broken">deny</>` : "allow"}</td>
-  <td>${row.isDeny && html`<b class="narrow-only">deny </b>`}${row.operation}</td>
-  <td class="fill" title=${resourceText(row)}>${row.type === "CLUSTER" ? "cluster" : html`<small>${typeText(row.type)}</small> ${row.pattern}`}</td>
+  <td class="wide-only">${row.operation}</td>
+  <td class="fill wrap" title=${resourceText(row)}><div class="narrow-only">${row.isDeny && html`<b>deny </b>`}${row.operation}</div>${row.type === "CLUSTER" ? "cluster" : html`<small>${typeText(row.type)}</small> ${row.pattern}`}</td>
   <td class="wide-only">${row.host === "*" ? html`<span class="muted">any</span>` : row.host}</td>`;
 
 const optionText = constant => constant.toLowerCase().replaceAll("_", "-");
@@ -103,7 +103,7 @@ export function NewAcl({ onClose }) {
   return html`<${Dialog} title="New ACL" action=${`Create ${plural(operations.length, "ACL")}`} isReady=${isReady} command=${command(isDeny ? "deny" : "grant", { ...row, pattern: pattern || "NAME" }, operations)} run=${create} onClose=${onClose}>
     ${field("user", "User", "* for every authenticated user")}
     <div class="row">
-      <label class="row">Permission <select name="permission" value=${isDeny ? "deny" : "allow"} onChange=${e => change({ isDeny: e.target.value === "deny" })}><option>allow</option><option>deny</option></select></label>
+      <label class="row">Permission <select name="permission" value=${isDeny ? "deny" : "allow"} onChange=${e => change({ isDeny: e.target.value === "deny" })}><option value="allow">allow</option><option value="deny">deny</option></select></label>
       <label class="row">Resource <select name="type" value=${type} onChange=${e => change({ type: e.target.value })}>${Object.keys(OPERATIONS).map(each => html`<option value=${each}>${typeText(each)}</option>`)}</select></label>
     </div>
     ${type !== "CLUSTER" && field("name", "Name", "orders* for a prefix, * for all")}

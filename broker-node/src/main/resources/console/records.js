@@ -102,7 +102,7 @@ function useLiveRecords(topic, partition, filter, isLive, attempt) {
     if (name === "waiting") {
       setState(previous => ({ ...previous, error: "Too many windows are live. Close one to see new records here" }));
     } else if (name === "refused") {
-      setState(previous => ({ ...previous, error: data.message }));
+      setState(previous => ({ ...previous, error: isDenied(data) ? "Not permitted" : data.message }));
     } else if (name === "records") {
       const arrived = data.partitions
         .flatMap(each => (each.found.records || []).map(found => toMatch(each.partition, found)))

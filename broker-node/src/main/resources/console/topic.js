@@ -1,7 +1,7 @@
 // The page of one topic: its partitions, consumer groups, configs and records.
 import { html, useEffect, useState } from "./preact.js";
 import { isDenied, isSubjectToAcls, poll, useCall } from "./api.js";
-import { Bar, DeniedNote, DeniedPage, Findings, link, ErrorBanner, SkeletonRows } from "./components.js";
+import { Bar, DeniedPage, Findings, link, ErrorBanner, SkeletonRows } from "./components.js";
 import { ChangeConfig, configText, Delete, AddPartitions } from "./settings.js";
 import { ChangeReplicationFactor, ElectLeaders, ReassignPartition, replicationFactor } from "./plans.js";
 import { Records } from "./records.js";
@@ -60,7 +60,7 @@ const Replica = ({ partition, node, unresponsive }) => {
   return html`<td class="c"><i data-replica=${status[0]}>${status[1]}</i></td>`;
 };
 
-function Partitions({ name, partitions, usage, usageError, onOpen }) {
+function Partitions({ name, partitions, usage, onOpen }) {
   const nodes = [
       ...new Set(partitions.flatMap(each => [...(each.replicas || []), ...(each.targetReplicas || [])])),
     ].sort((a, b) => a - b),
@@ -87,7 +87,6 @@ function Partitions({ name, partitions, usage, usageError, onOpen }) {
       <td class="fill wide-only"><${Bar} share=${sizes[i] / maxSize}/></td><td class="n">${leaderUsage(each).sizeBytes === undefined && !usage.replicas ? "" : size(leaderUsage(each).sizeBytes)}</td>
       <td class="n wide-only">${rate(leaderUsage(each).bytesPerSecond)}</td><td class="n wide-only" title="An upper bound, because compaction may have removed records">${recordCounts[i] === undefined ? "" : count(String(recordCounts[i]))}</td></tr>`,
     )}</tbody></table>
-    <${DeniedNote} error=${usageError} subject="sizes and rates"/>
     ${medianSize > 1e6 && maxSize > 2 * medianSize ? html`<p class="note">Partition ${largest} is ${(maxSize / medianSize).toFixed(1)} times the median size, which suggests skewed keys.</p>` : ""}
     ${reassigning > 0 && html`<p class="note"><a class="inline" href=${link("reassignments")}>${plural(reassigning, "partition is", "partitions are")} being reassigned</a></p>`}
     <p class="note row"><button onClick=${() => onOpen("grow")}>Add partitions…</button>
@@ -143,7 +142,7 @@ export function Topic({ values, health }) {
   const { name, tab } = values,
     [dialog, open] = useState(),
     { data, error, atMs, refresh } = useCall("MetadataService/DescribeTopic", { topic: { name } });
-  const { data: usage = {}, error: usageError } = useCall("MetadataService/DescribeReplicas", { topic: { name } }),
+  const usage = useCall("MetadataService/DescribeReplicas", { topic: { name } }).data || {},
     topic = data?.topic,
     partitions = topic?.partitions || [];
   const usageByReplica = new Map((usage.replicas || []).map(each => [`${each.partition || 0}/${each.nodeId}`, each])),
@@ -174,7 +173,7 @@ export function Topic({ values, health }) {
           ? html`<${Records} name=${name} partitions=${partitions.length} values=${values}/>`
           : html`
       <${Findings} findings=${(health.data?.findings || []).filter(each => each.topic === name)}/>
-      <div class="cols">${topic ? html`<${Partitions} name=${name} partitions=${partitions} usage=${usage} usageError=${usageError} onOpen=${open}/>` : html`<section class="panel"><table><tbody><${SkeletonRows} columns="6"/></tbody></table></section>`}
+      <div class="cols">${topic ? html`<${Partitions} name=${name} partitions=${partitions} usage=${usage} onOpen=${open}/>` : html`<section class="panel"><table><tbody><${SkeletonRows} columns="6"/></tbody></table></section>`}
         <div class="stack"><${ConsumerGroups} name=${name}/>${topic && html`<${Settings} configs=${topic.configs || []} onOpen=${open}/>`}</div></div>`
     }
     ${dialog === "change" && html`<${ChangeConfig} name=${name} configs=${topic.configs} onClose=${close}/>`}

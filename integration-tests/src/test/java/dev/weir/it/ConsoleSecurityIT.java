@@ -80,6 +80,7 @@ class ConsoleSecurityIT {
                         acl("alice", "READ", "TOPIC", "PREFIXED", "orders"),
                         acl("alice", "DESCRIBE", "TOPIC", "LITERAL", "payments"),
                         acl("operator", "ALL", "TOPIC", "LITERAL", "*"),
+                        acl("operator", "READ", "TOPIC", "LITERAL", "__weir_audit"),
                         acl("operator", "ALL", "CLUSTER", "LITERAL", "")));
         call(
                 "SecurityService/AlterQuotas",
@@ -173,7 +174,7 @@ class ConsoleSecurityIT {
         page.awaitText("is not enabled");
         page.click("Use a password");
         submit("alice", "wrong");
-        page.awaitText("The user name or password is wrong.");
+        page.awaitText("user name or password is wrong.");
         page.assertAccessible("login-failed");
 
         signIn("alice");
@@ -216,16 +217,18 @@ class ConsoleSecurityIT {
         assertAccessibleInAllLayouts("limited-overview");
         page.show("topic?name=orders");
         page.awaitText("require DESCRIBE_CONFIGS");
+        AwaitCondition.until(
+                "the records are counted", () -> page.text("main tbody td:last-child").equals("1"));
         page.assertAccessible("limited-topic");
         page.show("topic?name=payments&tab=records");
-        page.awaitText("not authorized to READ topic 'payments'");
+        page.awaitText("not authorized to READ topic \"payments\"");
         page.assertAccessible("limited-records");
         for (var denied :
                 List.of(
                         "nodes|DESCRIBE the cluster",
-                        "topic?name=secret|DESCRIBE topic 'secret'",
+                        "topic?name=secret|DESCRIBE topic \"secret\"",
                         "reassignments|DESCRIBE the cluster",
-                        "group?name=billing|DESCRIBE group 'billing'",
+                        "group?name=billing|DESCRIBE group \"billing\"",
                         "history|DESCRIBE the cluster",
                         "access?tab=audit|READ topic",
                         "access|DESCRIBE the cluster")) {
@@ -258,7 +261,7 @@ class ConsoleSecurityIT {
                         .toList());
         openLogin("access");
         signIn("operator");
-        page.awaitText("1 to 100 of 7,004");
+        page.awaitText("1 to 100 of 7,005");
         page.enter("[type=search]", "service-999 read");
         page.awaitText("7 total");
 
@@ -269,7 +272,7 @@ class ConsoleSecurityIT {
         page.click("Create 1 ACL");
         page.awaitText("is not a wildcard");
         page.enter("dialog [name=name]", "topic-*");
-        page.awaitText("whose name begins with “topic-”");
+        page.awaitText("weir acl deny service-999 --operation read --topic 'topic-*'");
         assertAccessibleInAllLayouts("acl-new");
         page.click("Create 1 ACL");
         page.awaitText("8 total");
@@ -283,11 +286,11 @@ class ConsoleSecurityIT {
         page.click("Delete ACL");
         page.awaitText("No ACLs match");
         page.enter("[type=search]", "");
-        page.awaitText("1 to 100 of 7,004");
+        page.awaitText("1 to 100 of 7,005");
     }
 
     @Test
-    void operatorSeesUsersQuotasLoginsChangesAndCertificateExpiry() {
+    void operatorSeesUsersQuotasLoginsAndChanges() {
         openLogin("access?tab=users");
         signIn("operator");
         page.awaitText("SCRAM-SHA-256");
@@ -301,8 +304,14 @@ class ConsoleSecurityIT {
         page.show("history?q=alice");
         page.awaitText("quota");
         page.assertAccessible("history-security");
-        page.show("overview");
-        page.awaitText("expires");
+    }
+
+    @Test
+    void overviewAnnouncesCertificateExpiry() {
+        openLogin("overview");
+        signIn("operator");
+
+        page.awaitText("expires at");
         page.assertAccessible("overview-expiry");
     }
 }
