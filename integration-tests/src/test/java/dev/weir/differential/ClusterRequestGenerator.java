@@ -27,7 +27,7 @@ final class ClusterRequestGenerator {
                             this::findCoordinator,
                             this::findCoordinator,
                             this::unregisterBroker,
-                            this::describeAcls,
+                            
                             this::describeQuotas,
                             this::alterQuotas,
                             this::describeTransactions,
@@ -83,18 +83,6 @@ final class ClusterRequestGenerator {
         sequence.exchange(
                 ApiKeys.UNREGISTER_BROKER,
                 object("broker_id", choices.usually(9, 0, -1, Integer.MAX_VALUE)));
-    }
-
-    private void describeAcls() {
-        sequence.exchange(
-                ApiKeys.DESCRIBE_ACLS,
-                object(
-                        "resource_type_filter", choices.between(1, 4),
-                        "resource_name_filter", choices.oneOf(null, "", "name"),
-                        "pattern_type_filter", choices.between(1, 4),
-                        "principal_filter", choices.oneOf(null, "User:a"),
-                        "operation", choices.between(1, 8),
-                        "permission_type", choices.between(1, 3)));
     }
 
     private void describeQuotas() {

@@ -51,6 +51,8 @@ final class KafkaAndWeirProcesses implements AutoCloseable {
                 controller.listener.names=CONTROLLER
                 log.dirs=%4$s
                 auto.create.topics.enable=false
+                authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
+                super.users=User:ANONYMOUS
                 offsets.topic.replication.factor=1
                 offsets.topic.num.partitions=4
                 transaction.state.log.replication.factor=1

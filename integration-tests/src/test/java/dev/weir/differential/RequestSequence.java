@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.differential;
 
+import java.util.Optional;
 import static dev.weir.differential.JsonTreeUtils.object;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -31,7 +32,10 @@ final class RequestSequence implements AutoCloseable {
                     ApiKeys.DELETE_RECORDS,
                     ApiKeys.ALTER_CONFIGS,
                     ApiKeys.INCREMENTAL_ALTER_CONFIGS,
-                    ApiKeys.OFFSET_COMMIT,
+                    ApiKeys.CREATE_ACLS,
+ApiKeys.DELETE_ACLS,
+ApiKeys.ALTER_USER_SCRAM_CREDENTIALS,
+ApiKeys.OFFSET_COMMIT,
                     ApiKeys.OFFSET_DELETE,
                     ApiKeys.DELETE_GROUPS,
                     ApiKeys.JOIN_GROUP,
@@ -201,7 +205,8 @@ final class RequestSequence implements AutoCloseable {
         if (difference.isErrorCode()) {
             return difference.kafka().asInt() == 0 || difference.weir().asInt() == 0;
         }
-        return difference.path().equals(BrokerClient.CONNECTION);
+        return difference.path().equals(BrokerClient.CONNECTION)
+                && !AllowedDifference.find(difference).equals(Optional.of(AllowedDifference.ACL_UNKNOWN_CODE));
     }
 
     void fail(String signature, String description) {

@@ -22,7 +22,7 @@ final class ResponseComparison {
             List.of(
                     "api_key",
                     "resource_type",
-                    "resource_name",
+                    "resource_name", "pattern_type", "principal", "operation", "permission_type", "user", "mechanism",
                     "name",
                     "topic",
                     "topic_name",
@@ -119,6 +119,9 @@ final class ResponseComparison {
                                                             .asText())
                                     .collect(Collectors.joining(","))
                             : element.asText();
+            if (element.has("principal")) {
+                key += element.path("host").asText();
+            }
             if (key.isEmpty() || key.equals("null")) {
                 key += element.path("topic_id").asText();
             }

@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security;
 
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
 import dev.weir.metadata.security.Acl;
 import dev.weir.metadata.security.AclOperation;
 import dev.weir.metadata.security.AclPatternType;
@@ -29,6 +35,16 @@ public final class TestAcls {
                 words.length > 5 ? words[5] : Acl.WILDCARD,
                 AclOperation.valueOf(words[2]),
                 AclPermission.valueOf(words[1]));
+    }
+
+    /// Like [#acl], for Kafka's admin client.
+    public static AclBinding binding(String text) {
+        var acl = acl(text);
+        return new AclBinding(
+                new ResourcePattern(ResourceType.valueOf(acl.resourceType().name()), acl.resourceName(), PatternType.valueOf(acl.patternType().name())),
+                new AccessControlEntry(acl.principal(), acl.host(),
+                        org.apache.kafka.common.acl.AclOperation.valueOf(acl.operation().name()),
+                        AclPermissionType.valueOf(acl.permission().name())));
     }
 
     public static TreeSet<Acl> acls(String... texts) {

@@ -192,8 +192,8 @@ record ScramCredentialHandlers(UserService users) {
     /// Collects the entries of a request for one user.
     private static final class Alteration {
         private final String user;
-        private final SortedMap<ScramAlgorithm, ScramVerifier> set = new TreeMap<>();
-        private final SortedSet<ScramAlgorithm> remove = new TreeSet<>();
+        private final TreeMap<ScramAlgorithm, ScramVerifier> set = new TreeMap<>();
+        private final TreeSet<ScramAlgorithm> remove = new TreeSet<>();
         private @Nullable KafkaAdminError error;
 
         Alteration(String user) {

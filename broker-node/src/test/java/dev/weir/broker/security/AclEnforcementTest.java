@@ -1,0 +1,303 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.security;
+
+import org.junit.jupiter.api.io.TempDir;
+import java.util.Set;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import java.nio.file.Path;
+import java.nio.file.Files;
+import java.util.OptionalLong;
+import java.util.Map;
+import java.io.IOException;
+import java.util.stream.Stream;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Timeout;
+import dev.weir.client.WeirClient;
+import dev.weir.client.ConsumerConfig;
+import dev.weir.client.ProducerConfig;
+import dev.weir.client.ProducerRecord;
+import dev.weir.client.ReaderConfig;
+import dev.weir.client.StartPosition;
+import dev.weir.client.TopicPartition;
+import dev.weir.client.TopicListing;
+import dev.weir.client.ConsumerRecord;
+import dev.weir.client.ConfigValue;
+import dev.weir.client.ClientException;
+import dev.weir.client.MetadataWatch;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.DescribeTopicsOptions;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.errors.GroupAuthorizationException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import java.util.function.BooleanSupplier;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import dev.weir.api.v1.TopicImage;
+import dev.weir.api.v1.WatchMetadataResponse;
+import dev.weir.cli.Weir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// Tests real clients against the ACLs of a secure cluster, and that a change of ACLs reaches the
+/// streams and sessions that are already open. Each test has its own user, topics and group.
+@Tag("long")
+@Timeout(90)
+class AclEnforcementTest {
+    private static final Duration POLL = Duration.ofMillis(100);
+    private static final StartPosition EARLIEST = new StartPosition.Earliest();
+
+    @TempDir private static Path directory;
+    private static AclCluster cluster;
+
+    @BeforeAll
+    static void start() {
+        cluster = new AclCluster(directory);
+        cluster.createTopics("hidden");
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+    }
+
+    /// Creates a topic, and allows the user of the same name to use it and a group of that name.
+    private static void createApplication(String name) {
+        cluster.createTopics(name);
+        cluster.createAcls(name + " ALLOW READ TOPIC " + name, name + " ALLOW WRITE TOPIC " + name, name + " ALLOW READ GROUP " + name);
+    }
+
+    @Test
+    void javaClientNeedsNoPermissionOnTheCluster() {
+        createApplication("java");
+
+        try (var client = cluster.connect("java")) {
+            produce(client, "java");
+            try (var consumer = client.consumer(consumerConfig("java").topics("java").build())) {
+                await(() -> !consumer.poll(POLL).isEmpty());
+                consumer.commitSync();
+            }
+            var admin = client.admin();
+            assertThat(admin.listTopics(true)).extracting(TopicListing::name).containsExactly("java");
+            assertThat(admin.describeGroup("java").partitions()).hasSize(1);
+            assertThat(admin.describeTopic("java").configs()).extracting(ConfigValue::name)
+                    .containsExactlyInAnyOrder("cleanup.policy", "max.message.bytes");
+            admin.alterGroupOffsets("java", Map.of(new TopicPartition("java", 0), 0L));
+            assertThatThrownBy(() -> produce(client, "hidden")).hasMessageContaining("not authorized");
+        }
+    }
+
+    @Test
+    void commandLineNeedsNoPermissionOnTheCluster() throws IOException {
+        createApplication("cli");
+        var input = Files.writeString(directory.resolve("input"), "an order\n");
+
+        assertThat(weir("produce cli " + input)).doesNotContain("authorized");
+        assertThat(weir("consume cli --from-beginning --max-records 1")).contains("an order");
+        assertThat(weir("consume cli --group cli --from-beginning --max-records 1")).contains("an order");
+        assertThat(weir("topic list")).contains("cli").doesNotContain("hidden", "authorized");
+        for (var command : List.of("topic describe cli", "group list", "group describe cli")) {
+            assertThat(weir(command)).contains("cli").doesNotContain("authorized");
+        }
+    }
+
+    private static String weir(String command) {
+        var output = new StringWriter();
+        var writer = new PrintWriter(output, true);
+        var line = command + " --bootstrap " + cluster.address(2) + " --profile " + cluster.profile("cli");
+        assertThat(Weir.run(writer, writer, line.split(" "))).as("%s: %s", command, output).isZero();
+        return output.toString();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"classic,1", "consumer,3"})
+    void kafkaClientsWorkUntilTheirPermissionIsRevoked(String protocol, int nodeId) throws Exception {
+        var name = "kafka-" + protocol;
+        createApplication(name);
+
+        try (var producer = kafkaProducer(name, nodeId);
+                var consumer = kafkaConsumer(name, nodeId, name, protocol)) {
+            send(producer, name);
+            consumer.subscribe(List.of(name));
+            await(() -> !consumer.poll(POLL).isEmpty());
+            consumer.commitSync();
+
+            cluster.deleteAcls(name + " ALLOW READ TOPIC " + name);
+            send(producer, name);
+            assertThatThrownBy(() -> await(() -> !consumer.poll(POLL).isEmpty()))
+                    .isInstanceOf(TopicAuthorizationException.class);
+
+            cluster.createAcls(name + " DENY WRITE TOPIC " + name);
+            assertThatThrownBy(() -> send(producer, name)).hasCauseInstanceOf(TopicAuthorizationException.class);
+        }
+    }
+
+    @Test
+    void permissionOnTopicsDoesNotAllowJoiningAGroup() {
+        cluster.createTopics("pay-topic");
+        cluster.createAcls("pay ALLOW READ TOPIC pay*");
+
+        try (var consumer = kafkaConsumer("pay", 1, "pay-1", "classic")) {
+            consumer.subscribe(List.of("pay-topic"));
+            assertThatThrownBy(() -> consumer.poll(Duration.ofSeconds(30))).isInstanceOf(GroupAuthorizationException.class);
+        }
+    }
+
+    @Test
+    void topicIsCreatedOnlyWithCreateAndDescribedByTheUsersPermissions() throws Exception {
+        cluster.createAcls("maker ALLOW WRITE TOPIC made*", "maker ALLOW CREATE TOPIC made-1");
+
+        try (var producer = kafkaProducer("maker", 1);
+                var admin = Admin.create(cluster.kafkaConfig(cluster.profile("maker"), 1))) {
+            assertThatThrownBy(() -> send(producer, "made-2")).hasCauseInstanceOf(TopicAuthorizationException.class);
+            var created = admin.createTopics(List.of(new NewTopic("made-1", 1, (short) 1)));
+            created.all().get();
+            assertThatThrownBy(() -> created.config("made-1").get()).hasCauseInstanceOf(TopicAuthorizationException.class);
+            cluster.awaitMetadataSync();
+
+            var options = new DescribeTopicsOptions().includeAuthorizedOperations(true);
+            assertThat(admin.describeTopics(List.of("made-1"), options).allTopicNames().get().get("made-1").authorizedOperations())
+                    .containsExactlyInAnyOrder(AclOperation.CREATE, AclOperation.WRITE, AclOperation.DESCRIBE);
+            assertThatThrownBy(() -> admin.createAcls(List.of(TestAcls.binding("maker ALLOW ALL CLUSTER"))).all().get())
+                    .hasCauseInstanceOf(ClusterAuthorizationException.class);
+        }
+    }
+
+    @Test
+    void openProducerFollowsRevocationAndGrant() {
+        createApplication("writer");
+        var record = ProducerRecord.ofUtf8("writer", "a");
+
+        try (var client = cluster.connect("writer");
+                var producer = client.producer(ProducerConfig.DEFAULT)) {
+            producer.send(record).join();
+            for (var denial : List.of("writer DENY WRITE TOPIC writer", "writer DENY ALL TOPIC writer")) {
+                cluster.createAcls(denial);
+                assertThatThrownBy(() -> producer.send(record).join()).as(denial).hasMessageContaining("not authorized");
+
+                cluster.deleteAcls(denial);
+                producer.send(record).join();
+            }
+        }
+    }
+
+    @Test
+    void openReaderFailsAfterRevocation() {
+        createApplication("reader");
+
+        try (var client = cluster.connect("reader");
+                var reader = client.reader(ReaderConfig.DEFAULT)) {
+            reader.assign("reader", EARLIEST);
+            produce(client, "reader");
+            await(() -> !reader.poll(POLL).isEmpty());
+
+            cluster.deleteAcls("reader ALLOW READ TOPIC reader");
+            produce(client, "reader");
+
+            assertThatThrownBy(() -> await(() -> !reader.poll(POLL).isEmpty())).hasMessageContaining("not authorized to READ topic");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"GROUP,group", "TOPIC,topic"})
+    void idleMemberFailsAfterRevocation(String type, String noun) {
+        var name = "idle-" + noun;
+        createApplication(name);
+
+        try (var client = cluster.connect(name);
+                var consumer = client.consumer(consumerConfig(name).topics(name).build())) {
+            await(() -> consumer.poll(POLL).isEmpty() && !consumer.assignment().isEmpty());
+
+            cluster.deleteAcls(name + " ALLOW READ " + type + " " + name);
+
+            assertThatThrownBy(() -> await(() -> !consumer.poll(POLL).isEmpty())).hasMessageContaining("not authorized to READ " + noun);
+        }
+    }
+
+    @Test
+    void patternSubscriptionFollowsGrantAndRevocation() {
+        createApplication("match");
+        cluster.createTopics("match-2");
+        var first = new TopicPartition("match", 0);
+        var second = new TopicPartition("match-2", 0);
+
+        try (var client = cluster.connect("match");
+                var consumer = client.consumer(consumerConfig("match").topicPattern("match.*").build())) {
+            await(() -> consumer.poll(POLL).isEmpty() && consumer.assignment().equals(Set.of(first)));
+
+            cluster.createAcls("match ALLOW READ TOPIC match-2");
+            await(() -> consumer.poll(POLL).isEmpty() && consumer.assignment().equals(Set.of(first, second)));
+
+            cluster.deleteAcls("match ALLOW READ TOPIC match-2");
+            await(() -> consumer.poll(POLL).isEmpty() && consumer.assignment().equals(Set.of(first)));
+        }
+    }
+
+    @Test
+    void watchFollowsGrantAndRevocation() {
+        cluster.createAcls("watcher ALLOW DESCRIBE CLUSTER");
+
+        try (var client = cluster.connect("watcher");
+                var watch = client.admin().watchMetadata(OptionalLong.empty())) {
+            assertThat(topicsOfNextSnapshot(watch)).isEmpty();
+            cluster.createAcls("watcher ALLOW DESCRIBE TOPIC hidden");
+            assertThat(topicsOfNextSnapshot(watch)).containsExactly("hidden");
+            cluster.deleteAcls("watcher ALLOW DESCRIBE TOPIC hidden");
+            assertThat(topicsOfNextSnapshot(watch)).isEmpty();
+
+            cluster.deleteAcls("watcher ALLOW DESCRIBE CLUSTER");
+            assertThatThrownBy(() -> topicsOfNextSnapshot(watch)).hasMessageContaining("not authorized to DESCRIBE the cluster");
+        }
+    }
+
+    private static List<String> topicsOfNextSnapshot(MetadataWatch watch) {
+        return Stream.generate(() -> watch.next(Duration.ofSeconds(30)).orElseThrow())
+                .filter(WatchMetadataResponse::hasSnapshot)
+                .findFirst()
+                .orElseThrow()
+                .getSnapshot().getTopicsList().stream().map(TopicImage::getName).toList();
+    }
+
+    private static ConsumerConfig.Builder consumerConfig(String group) {
+        return ConsumerConfig.builder(group).autoOffsetReset(EARLIEST);
+    }
+
+    private static void produce(WeirClient client, String topic) {
+        try (var producer = client.producer(ProducerConfig.DEFAULT)) {
+            producer.send(ProducerRecord.ofUtf8(topic, "a")).join();
+        }
+    }
+
+    private static KafkaProducer<String, String> kafkaProducer(String user, int nodeId) {
+        return new KafkaProducer<>(cluster.kafkaConfig(cluster.profile(user), nodeId), new StringSerializer(), new StringSerializer());
+    }
+
+    private static void send(KafkaProducer<String, String> producer, String topic) throws Exception {
+        producer.send(new org.apache.kafka.clients.producer.ProducerRecord<>(topic, "a")).get();
+    }
+
+    private static KafkaConsumer<String, String> kafkaConsumer(String user, int nodeId, String group, String protocol) {
+        var config = cluster.kafkaConfig(cluster.profile(user), nodeId);
+        config.putAll(Map.of("group.id", group, "group.protocol", protocol, "auto.offset.reset", "earliest", "enable.auto.commit", false));
+        return new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
+    }
+
+    /// Repeats a condition that itself waits briefly.
+    private static void await(BooleanSupplier condition) {
+        long endNs = System.nanoTime() + Duration.ofSeconds(30).toNanos();
+        while (!condition.getAsBoolean()) {
+            assertThat(System.nanoTime() - endNs).withFailMessage("timed out").isNegative();
+        }
+    }
+}
