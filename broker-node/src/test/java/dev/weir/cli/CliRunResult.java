@@ -11,10 +11,10 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /// The exit code and output of one command that ran in this process.
-record CliRunResult(int exitCode, String out, String err) {
+public record CliRunResult(int exitCode, String out, String err) {
 
     /// Runs a command line, whose words are separated by single spaces.
-    static CliRunResult of(String line) {
+    public static CliRunResult of(String line) {
         var out = new StringWriter();
         var err = new StringWriter();
         int exitCode =
@@ -23,7 +23,7 @@ record CliRunResult(int exitCode, String out, String err) {
     }
 
     /// Returns the standard output of a command that must have succeeded.
-    String succeeded() {
+    public String succeeded() {
         assertThat(exitCode).as(err).isZero();
         return out;
     }

@@ -46,7 +46,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import dev.weir.api.v1.TopicImage;
 import dev.weir.api.v1.WatchMetadataResponse;
-import dev.weir.cli.Weir;
+import dev.weir.cli.CliRunResult;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -113,11 +113,10 @@ class AclEnforcementTest {
     }
 
     private static String weir(String command) {
-        var output = new StringWriter();
-        var writer = new PrintWriter(output, true);
+        
         var line = command + " --bootstrap " + cluster.address(2) + " --profile " + cluster.profile("cli");
-        assertThat(Weir.run(writer, writer, line.split(" "))).as("%s: %s", command, output).isZero();
-        return output.toString();
+        var result = CliRunResult.of(line);
+return result.succeeded() + result.err();
     }
 
     @ParameterizedTest
