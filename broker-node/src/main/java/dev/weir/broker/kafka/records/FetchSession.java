@@ -3,6 +3,7 @@ package dev.weir.broker.kafka.records;
 
 import dev.weir.broker.kafka.records.InFlightFetch.Stage;
 import dev.weir.broker.metrics.RequestMeters;
+import dev.weir.broker.security.Principal;
 import dev.weir.log.LogSlice;
 import dev.weir.mailbox.SerialExecutor;
 import dev.weir.mailbox.StreamTimer;
@@ -256,7 +257,11 @@ final class FetchSession {
         }
         inFlight.touch(cached);
         // The wait may have begun in an earlier fetch, whose authorization does not cover this one.
-        if (!cached.isResolved() && !context.sources.resolve(cached, inFlight)) {
+        // An authenticated user may also have lost a permission while this fetch was waiting.
+        boolean isAuthorized =
+                cached.isResolved()
+                        && inFlight.call().caller().principal().equals(Principal.ANONYMOUS);
+        if (!isAuthorized && !context.sources.resolve(cached, inFlight)) {
             release(outcome);
             inFlight.requireResponse();
         } else if (outcome instanceof FetchOutcome.Data data) {
