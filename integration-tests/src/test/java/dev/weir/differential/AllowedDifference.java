@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.differential;
 
-import java.util.stream.Stream;
 import com.fasterxml.jackson.databind.JsonNode;
 
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -11,6 +10,7 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /// The deliberate differences between Weir and Kafka. `docs/reference/kafka-differences.md` gives
 /// the reason for each, under the same id.
@@ -84,7 +84,13 @@ enum AllowedDifference {
                     d.is(ApiKeys.CREATE_ACLS, ApiKeys.DELETE_ACLS, ApiKeys.DESCRIBE_ACLS)
                             && d.path().equals(BrokerClient.CONNECTION)
                             && d.weir().isMissingNode()
-                            && Stream.of("resource_type", "resource_type_filter", "resource_pattern_type", "pattern_type_filter", "operation", "permission_type")
+                            && Stream.of(
+                                            "resource_type",
+                                            "resource_type_filter",
+                                            "resource_pattern_type",
+                                            "pattern_type_filter",
+                                            "operation",
+                                            "permission_type")
                                     .anyMatch(field -> d.has(field, 0))),
     ACL_NEVER_MATCHES(
             d ->
@@ -92,9 +98,13 @@ enum AllowedDifference {
                             && d.isError(Errors.NONE, Errors.INVALID_REQUEST)
                             && (d.has("host", host -> host.asText().equals("example.com"))
                                     || d.has("resource_name", name -> name.asText().contains("*"))
-                                    || (d.has("resource_type", 4) && d.has("resource_pattern_type", 4)))),
+                                    || (d.has("resource_type", 4)
+                                            && d.has("resource_pattern_type", 4)))),
 
-    SCRAM_DUPLICATE(d -> d.is(ApiKeys.ALTER_USER_SCRAM_CREDENTIALS) && d.isError(Errors.RESOURCE_NOT_FOUND, Errors.DUPLICATE_RESOURCE)),
+    SCRAM_DUPLICATE(
+            d ->
+                    d.is(ApiKeys.ALTER_USER_SCRAM_CREDENTIALS)
+                            && d.isError(Errors.RESOURCE_NOT_FOUND, Errors.DUPLICATE_RESOURCE)),
 
     // Safety.
     UNCLEAN_ELECTION(AllowedDifference::isUncleanElection),
@@ -203,8 +213,8 @@ enum AllowedDifference {
                     d.kafka().asText().equals("5000") && d.weir().asText().equals("3000");
             case "consumer.assignment.interval.ms" ->
                     d.path().endsWith("source") && d.kafka().asInt() == 4 && d.weir().asInt() == 5;
-            
-case "log.retention.ms" -> d.kafka().isNull() && d.weir().asText().equals("604800000");
+
+            case "log.retention.ms" -> d.kafka().isNull() && d.weir().asText().equals("604800000");
             case "min.insync.replicas" ->
                     d.path().endsWith("source") && d.kafka().asInt() == 3 && d.weir().asInt() == 5;
             default -> false;

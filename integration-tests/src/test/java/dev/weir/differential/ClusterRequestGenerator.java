@@ -27,7 +27,6 @@ final class ClusterRequestGenerator {
                             this::findCoordinator,
                             this::findCoordinator,
                             this::unregisterBroker,
-                            
                             this::describeQuotas,
                             this::alterQuotas,
                             this::describeTransactions,

@@ -180,9 +180,9 @@ class DifferentialIT {
             try {
                 switch (Math.floorMod(seed, 10)) {
                     case 0 -> {
- new ClusterRequestGenerator(sequence).run();
- new SecurityRequestGenerator(sequence, barrier).run();
-}
+                        new ClusterRequestGenerator(sequence).run();
+                        new SecurityRequestGenerator(sequence, barrier).run();
+                    }
                     case 1 -> new TopicRequestGenerator(sequence, topics).run();
                     case 2 -> new ConfigRequestGenerator(sequence, topics).run();
                     case 3 -> new GroupRequestGenerator(sequence, topics).run();

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.differential;
 
-import java.util.Optional;
 import static dev.weir.differential.JsonTreeUtils.object;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -13,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 
@@ -33,9 +33,9 @@ final class RequestSequence implements AutoCloseable {
                     ApiKeys.ALTER_CONFIGS,
                     ApiKeys.INCREMENTAL_ALTER_CONFIGS,
                     ApiKeys.CREATE_ACLS,
-ApiKeys.DELETE_ACLS,
-ApiKeys.ALTER_USER_SCRAM_CREDENTIALS,
-ApiKeys.OFFSET_COMMIT,
+                    ApiKeys.DELETE_ACLS,
+                    ApiKeys.ALTER_USER_SCRAM_CREDENTIALS,
+                    ApiKeys.OFFSET_COMMIT,
                     ApiKeys.OFFSET_DELETE,
                     ApiKeys.DELETE_GROUPS,
                     ApiKeys.JOIN_GROUP,
@@ -206,7 +206,8 @@ ApiKeys.OFFSET_COMMIT,
             return difference.kafka().asInt() == 0 || difference.weir().asInt() == 0;
         }
         return difference.path().equals(BrokerClient.CONNECTION)
-                && !AllowedDifference.find(difference).equals(Optional.of(AllowedDifference.ACL_UNKNOWN_CODE));
+                && !AllowedDifference.find(difference)
+                        .equals(Optional.of(AllowedDifference.ACL_UNKNOWN_CODE));
     }
 
     void fail(String signature, String description) {

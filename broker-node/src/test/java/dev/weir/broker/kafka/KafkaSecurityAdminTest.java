@@ -1,44 +1,47 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import org.junit.jupiter.api.io.TempDir;
-import dev.weir.broker.TestNode;
-import dev.weir.kafka.KafkaApi;
-import org.junit.jupiter.api.Test;
-import java.util.List;
-import java.nio.file.Path;
-import java.util.Map;
+import static dev.weir.broker.security.TestAcls.binding;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Timeout;
-import static dev.weir.broker.security.TestAcls.binding;
+
+import dev.weir.broker.TestNode;
+import dev.weir.kafka.KafkaApi;
+
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
-import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
-import org.apache.kafka.clients.admin.UserScramCredentialDeletion;
 import org.apache.kafka.clients.admin.UserScramCredentialAlteration;
-import org.apache.kafka.common.acl.AclBinding;
-import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.clients.admin.UserScramCredentialDeletion;
+import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.common.acl.AccessControlEntryFilter;
-import org.apache.kafka.common.resource.PatternType;
-import org.apache.kafka.common.resource.ResourceType;
-import org.apache.kafka.common.resource.ResourcePatternFilter;
+import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.errors.DuplicateResourceException;
 import org.apache.kafka.common.errors.ResourceNotFoundException;
 import org.apache.kafka.common.errors.UnacceptableCredentialException;
-import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.message.CreateAclsRequestData;
-import org.apache.kafka.common.message.CreateAclsResponseData;
 import org.apache.kafka.common.message.CreateAclsRequestData.AclCreation;
-import org.apache.kafka.common.message.CreateAclsResponseData.AclCreationResult;
+import org.apache.kafka.common.message.CreateAclsResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePatternFilter;
+import org.apache.kafka.common.resource.ResourceType;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 
 /// Tests Kafka's APIs for ACLs and SCRAM credentials, on a node that does not enforce them yet.
 class KafkaSecurityAdminTest {
-    private static final ScramCredentialInfo SHA_256 = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4_096);
-    private static final ScramCredentialInfo SHA_512 = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4_097);
+    private static final ScramCredentialInfo SHA_256 =
+            new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4_096);
+    private static final ScramCredentialInfo SHA_512 =
+            new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4_097);
 
     private static TestNode node;
     private static Admin admin;
@@ -63,13 +66,18 @@ class KafkaSecurityAdminTest {
         var samePattern = binding("bob ALLOW WRITE TOPIC pay");
         admin.createAcls(List.of(prefixed, wildcard, literal, samePattern)).all().get();
 
-        assertThat(admin.describeAcls(filter("pay", PatternType.ANY)).values().get()).containsExactlyInAnyOrder(prefixed, literal, samePattern);
-        assertThat(admin.deleteAcls(List.of(filter("pay-1", PatternType.MATCH))).all().get()).containsExactlyInAnyOrder(prefixed, wildcard);
-        assertThat(admin.describeAcls(filter("pay", PatternType.MATCH)).values().get()).containsExactlyInAnyOrder(literal, samePattern);
+        assertThat(admin.describeAcls(filter("pay", PatternType.ANY)).values().get())
+                .containsExactlyInAnyOrder(prefixed, literal, samePattern);
+        assertThat(admin.deleteAcls(List.of(filter("pay-1", PatternType.MATCH))).all().get())
+                .containsExactlyInAnyOrder(prefixed, wildcard);
+        assertThat(admin.describeAcls(filter("pay", PatternType.MATCH)).values().get())
+                .containsExactlyInAnyOrder(literal, samePattern);
     }
 
     private static AclBindingFilter filter(String topic, PatternType type) {
-        return new AclBindingFilter(new ResourcePatternFilter(ResourceType.TOPIC, topic, type), AccessControlEntryFilter.ANY);
+        return new AclBindingFilter(
+                new ResourcePatternFilter(ResourceType.TOPIC, topic, type),
+                AccessControlEntryFilter.ANY);
     }
 
     @Test
@@ -77,50 +85,78 @@ class KafkaSecurityAdminTest {
         var compressed = binding("carol DENY READ GROUP g fec0::1:0:0:1:1");
         admin.createAcls(List.of(compressed)).all().get();
 
-        assertThat(admin.describeAcls(compressed.toFilter()).values().get()).containsExactly(binding("carol DENY READ GROUP g fec0:0:0:1:0:0:1:1"));
+        assertThat(admin.describeAcls(compressed.toFilter()).values().get())
+                .containsExactly(binding("carol DENY READ GROUP g fec0:0:0:1:0:0:1:1"));
     }
 
     @Test
     void aclThatCouldNeverMatchFailsAlone() {
-        var request = new CreateAclsRequestData().setCreations(List.of(
-                creation("t", PatternType.MATCH), creation("*", PatternType.PREFIXED),
-                creation("valid", PatternType.LITERAL), creation("company.*.dev", PatternType.LITERAL)));
+        var request =
+                new CreateAclsRequestData()
+                        .setCreations(
+                                List.of(
+                                        creation("t", PatternType.MATCH),
+                                                creation("*", PatternType.PREFIXED),
+                                        creation("valid", PatternType.LITERAL),
+                                                creation("company.*.dev", PatternType.LITERAL)));
 
         try (var kafka = new RawKafkaClient(node.node().port())) {
-            var results = kafka.call(KafkaApi.CREATE_ACLS, 3, request, new CreateAclsResponseData()).results();
+            var results =
+                    kafka.call(KafkaApi.CREATE_ACLS, 3, request, new CreateAclsResponseData())
+                            .results();
 
-            assertThat(results).extracting(result -> Errors.forCode(result.errorCode()))
-                    .containsExactly(Errors.INVALID_REQUEST, Errors.INVALID_REQUEST, Errors.NONE, Errors.INVALID_REQUEST);
-            assertThat(results.getFirst().errorMessage()).isEqualTo("the pattern type must be one of [LITERAL, PREFIXED], not MATCH");
+            assertThat(results)
+                    .extracting(result -> Errors.forCode(result.errorCode()))
+                    .containsExactly(
+                            Errors.INVALID_REQUEST,
+                            Errors.INVALID_REQUEST,
+                            Errors.NONE,
+                            Errors.INVALID_REQUEST);
+            assertThat(results.getFirst().errorMessage())
+                    .isEqualTo("the pattern type must be one of [LITERAL, PREFIXED], not MATCH");
             assertThat(results.get(1).errorMessage()).contains("use the literal name '*' for all");
         }
     }
 
     private static AclCreation creation(String topic, PatternType type) {
-        return new AclCreation().setResourceType(ResourceType.TOPIC.code()).setResourceName(topic).setResourcePatternType(type.code())
-                .setPrincipal("User:dave").setHost("*").setOperation((byte) 3).setPermissionType((byte) 3);
+        return new AclCreation()
+                .setResourceType(ResourceType.TOPIC.code())
+                .setResourceName(topic)
+                .setResourcePatternType(type.code())
+                .setPrincipal("User:dave")
+                .setHost("*")
+                .setOperation((byte) 3)
+                .setPermissionType((byte) 3);
     }
 
     @Test
     void credentialsAreSetDescribedAndDeletedByMechanism() throws Exception {
-        alter(new UserScramCredentialUpsertion("a,b=ü", SHA_256, "one"), new UserScramCredentialUpsertion("a,b=ü", SHA_512, "one"));
+        alter(
+                new UserScramCredentialUpsertion("a,b=ü", SHA_256, "one"),
+                new UserScramCredentialUpsertion("a,b=ü", SHA_512, "one"));
         assertThat(credentials("a,b=ü")).containsExactlyInAnyOrder(SHA_256, SHA_512);
         assertThat(admin.describeUserScramCredentials().users().get()).containsExactly("a,b=ü");
 
         var deletion = new UserScramCredentialDeletion("a,b=ü", ScramMechanism.SCRAM_SHA_256);
         alter(deletion);
         assertThat(credentials("a,b=ü")).containsExactly(SHA_512);
-        assertThatThrownBy(() -> alter(deletion)).hasCauseInstanceOf(ResourceNotFoundException.class);
+        assertThatThrownBy(() -> alter(deletion))
+                .hasCauseInstanceOf(ResourceNotFoundException.class);
     }
 
     @Test
     void invalidChangeLeavesTheUserUnchanged() {
         var valid = new UserScramCredentialUpsertion("erin", SHA_256, "one");
-        var weak = new UserScramCredentialUpsertion("erin", new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 100), "one");
+        var weak =
+                new UserScramCredentialUpsertion(
+                        "erin", new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 100), "one");
 
-        assertThatThrownBy(() -> alter(valid, weak)).hasCauseInstanceOf(UnacceptableCredentialException.class);
-        assertThatThrownBy(() -> alter(valid, valid)).hasCauseInstanceOf(DuplicateResourceException.class);
-        assertThatThrownBy(() -> credentials("erin")).hasCauseInstanceOf(ResourceNotFoundException.class);
+        assertThatThrownBy(() -> alter(valid, weak))
+                .hasCauseInstanceOf(UnacceptableCredentialException.class);
+        assertThatThrownBy(() -> alter(valid, valid))
+                .hasCauseInstanceOf(DuplicateResourceException.class);
+        assertThatThrownBy(() -> credentials("erin"))
+                .hasCauseInstanceOf(ResourceNotFoundException.class);
     }
 
     private static void alter(UserScramCredentialAlteration... changes) throws Exception {
@@ -128,6 +164,9 @@ class KafkaSecurityAdminTest {
     }
 
     private static List<ScramCredentialInfo> credentials(String user) throws Exception {
-        return admin.describeUserScramCredentials(List.of(user)).description(user).get().credentialInfos();
+        return admin.describeUserScramCredentials(List.of(user))
+                .description(user)
+                .get()
+                .credentialInfos();
     }
 }

@@ -1,31 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security;
 
-import java.util.stream.IntStream;
-import dev.weir.client.tls.ReloadingTls;
-import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.ListTopicsRequest;
-import io.grpc.TlsChannelCredentials;
-import io.grpc.ManagedChannel;
-import io.grpc.Grpc;
+import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.broker.TestCertificates;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.ThreeNodeCluster;
-import java.util.List;
-import java.nio.file.Path;
-import java.util.HashMap;
-import java.nio.file.Files;
-import java.util.Map;
-import java.io.IOException;
-import java.util.stream.Stream;
+import dev.weir.client.ConnectionConfig;
+import dev.weir.client.LeaderRouting;
+import dev.weir.client.WeirClient;
+import dev.weir.client.tls.ReloadingTls;
+
+import io.grpc.Grpc;
+import io.grpc.ManagedChannel;
+import io.grpc.TlsChannelCredentials;
+
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.acl.AclBinding;
-import dev.weir.client.WeirClient;
-import dev.weir.client.ConnectionConfig;
-import dev.weir.client.LeaderRouting;
+
+import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// Three nodes with `tls.dir`, and an administrator who uses Kafka's admin client. Node 1 has the
 /// only replica of each topic, so node 2 forwards gRPC requests. Node 3 is a Kafka gateway.
@@ -36,7 +39,7 @@ final class AclCluster implements AutoCloseable {
     final Admin admin;
 
     private final Path directory;
-private final List<MetadataServiceGrpc.MetadataServiceBlockingStub> stubs;
+    private final List<MetadataServiceGrpc.MetadataServiceBlockingStub> stubs;
     private final TestCertificates authority = new TestCertificates();
 
     AclCluster(Path directory) {
@@ -46,13 +49,25 @@ private final List<MetadataServiceGrpc.MetadataServiceBlockingStub> stubs;
         var profile = authority.superUser(directory.resolve("admin"));
         admin = Admin.create(kafkaConfig(profile, 1));
         var files = new ReloadingTls(profile, _ -> {});
-        var credentials = TlsChannelCredentials.newBuilder().keyManager(files.keyManager()).trustManager(files.trustManager()).build();
-        stubs = IntStream.rangeClosed(1, 3).mapToObj(id -> MetadataServiceGrpc.newBlockingStub(Grpc.newChannelBuilder(address(id), credentials).build())).toList();
+        var credentials =
+                TlsChannelCredentials.newBuilder()
+                        .keyManager(files.keyManager())
+                        .trustManager(files.trustManager())
+                        .build();
+        stubs =
+                IntStream.rangeClosed(1, 3)
+                        .mapToObj(
+                                id ->
+                                        MetadataServiceGrpc.newBlockingStub(
+                                                Grpc.newChannelBuilder(address(id), credentials)
+                                                        .build()))
+                        .toList();
     }
 
     private Map<String, String> settings(int nodeId) {
         var settings = new HashMap<String, String>();
-        settings.put("tls.dir", authority.node(directory.resolve("tls-" + nodeId), nodeId).toString());
+        settings.put(
+                "tls.dir", authority.node(directory.resolve("tls-" + nodeId), nodeId).toString());
         settings.put("auto.create.topics.enable", "true");
         if (nodeId == GATEWAY) {
             var address = "127.0.0.1:" + TestNode.freePort();
@@ -74,26 +89,36 @@ private final List<MetadataServiceGrpc.MetadataServiceBlockingStub> stubs;
 
     /// Connects a client that sends everything through node 2.
     WeirClient connect(String user) {
-        return WeirClient.connect(ConnectionConfig.of(address(2)).withTls(profile(user)).withRouting(LeaderRouting.VIA_BOOTSTRAP));
+        return WeirClient.connect(
+                ConnectionConfig.of(address(2))
+                        .withTls(profile(user))
+                        .withRouting(LeaderRouting.VIA_BOOTSTRAP));
     }
 
     Map<String, Object> kafkaConfig(Path profile, int nodeId) {
         try {
-            return new HashMap<>(Map.of(
-                    "bootstrap.servers", address(nodeId),
-                    "security.protocol", "SSL",
-                    "ssl.truststore.type", "PEM",
-                    "ssl.truststore.certificates", authority.authorityPem(),
-                    "ssl.keystore.type", "PEM",
-                    "ssl.keystore.key", Files.readString(profile.resolve("tls.key")),
-                    "ssl.keystore.certificate.chain", Files.readString(profile.resolve("tls.crt"))));
+            return new HashMap<>(
+                    Map.of(
+                            "bootstrap.servers", address(nodeId),
+                            "security.protocol", "SSL",
+                            "ssl.truststore.type", "PEM",
+                            "ssl.truststore.certificates", authority.authorityPem(),
+                            "ssl.keystore.type", "PEM",
+                            "ssl.keystore.key", Files.readString(profile.resolve("tls.key")),
+                            "ssl.keystore.certificate.chain",
+                                    Files.readString(profile.resolve("tls.crt"))));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
     void createTopics(String... names) {
-        await(admin.createTopics(Stream.of(names).map(name -> new NewTopic(name, Map.of(0, List.of(1)))).toList()).all());
+        await(
+                admin.createTopics(
+                                Stream.of(names)
+                                        .map(name -> new NewTopic(name, Map.of(0, List.of(1))))
+                                        .toList())
+                        .all());
     }
 
     /// Creates ACLs in the form of [TestAcls#acl].
@@ -102,7 +127,13 @@ private final List<MetadataServiceGrpc.MetadataServiceBlockingStub> stubs;
     }
 
     void deleteAcls(String... acls) {
-        await(admin.deleteAcls(Stream.of(acls).map(TestAcls::binding).map(AclBinding::toFilter).toList()).all());
+        await(
+                admin.deleteAcls(
+                                Stream.of(acls)
+                                        .map(TestAcls::binding)
+                                        .map(AclBinding::toFilter)
+                                        .toList())
+                        .all());
     }
 
     private void await(KafkaFuture<?> change) {
@@ -112,14 +143,26 @@ private final List<MetadataServiceGrpc.MetadataServiceBlockingStub> stubs;
 
     /// Waits until every node has the metadata that any node has now.
     void awaitMetadataSync() {
-        long newest = stubs.stream().mapToLong(stub -> stub.listTopics(ListTopicsRequest.getDefaultInstance()).getMetadataOffset()).max().orElseThrow();
-        stubs.forEach(stub -> stub.listTopics(ListTopicsRequest.newBuilder().setMinMetadataOffset(newest).build()));
+        long newest =
+                stubs.stream()
+                        .mapToLong(
+                                stub ->
+                                        stub.listTopics(ListTopicsRequest.getDefaultInstance())
+                                                .getMetadataOffset())
+                        .max()
+                        .orElseThrow();
+        stubs.forEach(
+                stub ->
+                        stub.listTopics(
+                                ListTopicsRequest.newBuilder()
+                                        .setMinMetadataOffset(newest)
+                                        .build()));
     }
 
     @Override
     public void close() {
         stubs.forEach(stub -> ((ManagedChannel) stub.getChannel()).shutdownNow());
-admin.close();
+        admin.close();
         nodes.close();
     }
 }

@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security;
 
-import org.apache.kafka.common.resource.PatternType;
-import org.apache.kafka.common.resource.ResourceType;
-import org.apache.kafka.common.resource.ResourcePattern;
-import org.apache.kafka.common.acl.AclPermissionType;
-import org.apache.kafka.common.acl.AccessControlEntry;
-import org.apache.kafka.common.acl.AclBinding;
 import dev.weir.metadata.security.Acl;
 import dev.weir.metadata.security.AclOperation;
 import dev.weir.metadata.security.AclPatternType;
 import dev.weir.metadata.security.AclPermission;
 import dev.weir.metadata.security.AclResourceType;
+
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
 
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -41,8 +42,13 @@ public final class TestAcls {
     public static AclBinding binding(String text) {
         var acl = acl(text);
         return new AclBinding(
-                new ResourcePattern(ResourceType.valueOf(acl.resourceType().name()), acl.resourceName(), PatternType.valueOf(acl.patternType().name())),
-                new AccessControlEntry(acl.principal(), acl.host(),
+                new ResourcePattern(
+                        ResourceType.valueOf(acl.resourceType().name()),
+                        acl.resourceName(),
+                        PatternType.valueOf(acl.patternType().name())),
+                new AccessControlEntry(
+                        acl.principal(),
+                        acl.host(),
                         org.apache.kafka.common.acl.AclOperation.valueOf(acl.operation().name()),
                         AclPermissionType.valueOf(acl.permission().name())));
     }
