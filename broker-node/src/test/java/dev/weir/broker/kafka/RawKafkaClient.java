@@ -41,6 +41,13 @@ public final class RawKafkaClient implements AutoCloseable {
         }
     }
 
+    /// Uses a socket that is already connected, for example with TLS.
+    RawKafkaClient(Socket socket) throws IOException {
+        this.socket = socket;
+        socket.setSoTimeout(TIMEOUT_MS);
+        socket.setTcpNoDelay(true);
+    }
+
     /// The bytes of a response, without the length prefix.
     record Response(ByteBuffer bytes) {
 

@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+import io.netty.handler.ssl.JdkSslContext;
+import io.netty.handler.ssl.SslProvider;
+import io.netty.handler.ssl.SslContextBuilder;
+import java.util.concurrent.CopyOnWriteArrayList;
+import dev.weir.broker.security.Authenticator;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.List;
+import java.nio.file.Path;
+import io.grpc.TlsChannelCredentials;
+import dev.weir.api.v1.DeleteUserRequest;
+import java.nio.file.Files;
+import io.grpc.ManagedChannel;
+import com.nimbusds.jose.jwk.JWKSet;
+import com.nimbusds.jwt.SignedJWT;
+import com.nimbusds.jose.JOSEException;
+import java.util.Map;
+import io.grpc.Grpc;
+import dev.weir.api.v1.CreateTopicRequest;
+import dev.weir.broker.security.Authorizer;
+import java.io.IOException;
+import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
+import java.util.HashMap;
+import java.util.Date;
+import dev.weir.api.v1.CreateUserRequest;
+import dev.weir.api.v1.SecurityServiceGrpc;
+import java.util.UUID;
+import dev.weir.api.v1.AdminServiceGrpc;
+import dev.weir.broker.security.Principal;
+import com.nimbusds.jose.crypto.ECDSASigner;
+import dev.weir.api.v1.SetPasswordRequest;
+import java.time.Duration;
+import com.nimbusds.jose.jwk.Curve;
+import com.nimbusds.jose.jwk.ECKey;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jwt.JWTClaimsSet;
+import dev.weir.broker.config.BrokerConfig;
+import java.net.Socket;
+import java.util.stream.Stream;
+import java.time.Instant;
+import dev.weir.broker.security.RequestContext;
+import java.util.Set;
+
+/// Runs nodes with `tls.dir` and a token issuer, and creates the credentials of their clients. Every
+/// principal may do everything, so only authentication can refuse a request.
+public final class AuthenticationFixture implements AutoCloseable {
+
+    public static final String PASSWORD = "correct,=:hörse";
+
+    private static final String ISSUER = "https://issuer.example";
+
+    private final Path directory;
+    private final TestCertificates certificates = new TestCertificates();
+    private final ECKey issuerKey;
+    private final Set<Principal> authorized = ConcurrentHashMap.newKeySet();
+    private final List<ManagedChannel> channels = new CopyOnWriteArrayList<>();
+    private final Map<String, String> settings = new HashMap<>();
+    private BrokerNode node;
+    private ManagedChannel admin;
+    private Runnable stop = () -> {};
+
+    private AuthenticationFixture(Path directory, Map<String, String> overrides) throws Exception {
+        this.directory = directory;
+        issuerKey = new ECKeyGenerator(Curve.P_256).keyID("1").generate();
+        var keys = Files.writeString(directory.resolve("keys.json"), new JWKSet(issuerKey).toString());
+        settings.put("sasl.oauthbearer.jwks.endpoint.url", keys.toUri().toString());
+        settings.put("sasl.oauthbearer.expected.issuer", ISSUER);
+        settings.put("sasl.oauthbearer.expected.audience", "weir");
+        settings.put("sasl.oauthbearer.clock.skew.seconds", "0");
+        settings.put("connection.failed.authentication.delay.ms", "1");
+        settings.putAll(overrides);
+    }
+
+    /// Starts one node.
+    public static AuthenticationFixture startNode(Path directory, Map<String, String> overrides) throws Exception {
+        var fixture = new AuthenticationFixture(directory, overrides);
+        var settings = TestNode.settings(directory, UUID.randomUUID());
+        settings.putAll(fixture.settingsOf(1));
+        var config = BrokerConfig.of(settings);
+        TestNode.format(config);
+        var node = BrokerNode.launch(config, (_, _) -> {}, Authenticator.NONE, fixture::authorize);
+        node.awaitReady();
+        return fixture.use(node, node::close);
+    }
+
+    /// Starts three nodes. Clients connect to the first one, which is a Kafka gateway.
+    public static AuthenticationFixture startGateway(Path directory, Map<String, String> overrides) throws Exception {
+        var fixture = new AuthenticationFixture(directory, overrides);
+        var address = "127.0.0.1:" + TestNode.freePort();
+        var cluster =
+                ThreeNodeCluster.format(
+                        directory,
+                        id -> {
+                            var settings = fixture.settingsOf(id);
+                            settings.put("kafka.advertised.address", address);
+                            if (id == 1) {
+                                settings.put("listen.address", address);
+                            }
+                            return settings;
+                        },
+                        "127.0.0.1");
+        cluster.useAuthorizer(fixture::authorize);
+        cluster.startAll();
+        return fixture.use(cluster.node(1), cluster::close);
+    }
+
+    private Map<String, String> settingsOf(int nodeId) {
+        var all = new HashMap<>(settings);
+        all.put("tls.dir", certificates.node(directory.resolve("tls-" + nodeId), nodeId).toString());
+        return all;
+    }
+
+    private AuthenticationFixture use(BrokerNode started, Runnable closer) throws IOException {
+        node = started;
+        stop = closer;
+        admin = channel(certificates.superUser(directory.resolve("admin")));
+        return this;
+    }
+
+    private boolean authorize(RequestContext caller, Authorizer.Action action) {
+        if (caller.principal() instanceof Principal.User) {
+            authorized.add(caller.principal());
+        }
+        return true;
+    }
+
+    /// Returns the names of the users whose requests have reached a service since the last call.
+    public List<String> takeUsers() {
+        var names = authorized.stream().map(Principal::name).toList();
+        authorized.clear();
+        return names;
+    }
+
+    public int port() {
+        return node.port();
+    }
+
+    /// Returns the sum of the node's series whose names and labels contain all of `parts`.
+    public double metric(String... parts) {
+        return node.scrapeMetrics().lines()
+                .filter(line -> !line.startsWith("#") && Stream.of(parts).allMatch(line::contains))
+                .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+                .sum();
+    }
+
+    public void createTopic(String name, int partitions) {
+        var _ = AdminServiceGrpc.newBlockingStub(admin).createTopic(CreateTopicRequest.newBuilder().setName(name).setPartitions(partitions).build());
+    }
+
+    /// Creates a user with [#PASSWORD].
+    public void createUser(String name) {
+        var _ = SecurityServiceGrpc.newBlockingStub(admin).createUser(CreateUserRequest.newBuilder().setName(name).setPassword(PASSWORD).build());
+    }
+
+    public void changePassword(String name) {
+        var _ = SecurityServiceGrpc.newBlockingStub(admin).setPassword(SetPasswordRequest.newBuilder().setName(name).setPassword("other " + PASSWORD).build());
+    }
+
+    public void deleteUser(String name) {
+        var _ = SecurityServiceGrpc.newBlockingStub(admin).deleteUser(DeleteUserRequest.newBuilder().setName(name).build());
+    }
+
+    /// Returns a profile with only the CA's certificate.
+    public Path noCertificate() {
+        return certificates.trustOnly(directory.resolve("trust"));
+    }
+
+    /// Returns a profile with a user's certificate.
+    public Path certificate(String user, Duration validity) {
+        return certificates.issue(
+                directory.resolve(UUID.randomUUID().toString()),
+                new Principal.User(user),
+                builder -> builder.notAfter(Instant.now().plus(validity)));
+    }
+
+    /// Returns a token of several KiB.
+    public String token(String user, Duration validity) throws JOSEException {
+        var claims =
+                new JWTClaimsSet.Builder().issuer(ISSUER).audience("weir").subject(user).claim("groups", "g".repeat(10_000))
+                        .expirationTime(Date.from(Instant.now().plus(validity)));
+        var token = new SignedJWT(new JWSHeader.Builder(JWSAlgorithm.ES256).keyID("1").build(), claims.build());
+        token.sign(new ECDSASigner(issuerKey));
+        return token.serialize();
+    }
+
+    /// Opens a channel, which is closed with the fixture.
+    public ManagedChannel channel(Path profile) throws IOException {
+        var credentials = TlsChannelCredentials.newBuilder().trustManager(profile.resolve("ca.crt").toFile());
+        if (Files.exists(profile.resolve("tls.crt"))) {
+            credentials.keyManager(profile.resolve("tls.crt").toFile(), profile.resolve("tls.key").toFile());
+        }
+        var channel = Grpc.newChannelBuilderForAddress("127.0.0.1", port(), credentials.build()).build();
+        channels.add(channel);
+        return channel;
+    }
+
+    public Socket socket(Path profile) throws IOException {
+        var builder = SslContextBuilder.forClient().sslProvider(SslProvider.JDK).trustManager(profile.resolve("ca.crt").toFile());
+        if (Files.exists(profile.resolve("tls.crt"))) {
+            builder.keyManager(profile.resolve("tls.crt").toFile(), profile.resolve("tls.key").toFile());
+        }
+        return ((JdkSslContext) builder.build()).context().getSocketFactory().createSocket("127.0.0.1", port());
+    }
+
+    /// Returns the settings of a Kafka client that uses TLS without SASL.
+    public Map<String, Object> kafkaConfig(Path profile) throws IOException {
+        var config = new HashMap<String, Object>();
+        config.put("bootstrap.servers", "127.0.0.1:" + port());
+        config.put("security.protocol", "SSL");
+        config.put("ssl.truststore.type", "PEM");
+        config.put("ssl.truststore.certificates", certificates.authorityPem());
+        if (Files.exists(profile.resolve("tls.crt"))) {
+            config.put("ssl.keystore.type", "PEM");
+            config.put("ssl.keystore.certificate.chain", Files.readString(profile.resolve("tls.crt")));
+            config.put("ssl.keystore.key", Files.readString(profile.resolve("tls.key")));
+        }
+        return config;
+    }
+
+    /// Returns the settings of a Kafka client that logs in with SCRAM or PLAIN.
+    public Map<String, Object> kafkaConfig(Path profile, String mechanism, String user, String password) throws IOException {
+        var module = mechanism.equals("PLAIN") ? "plain.PlainLoginModule" : "scram.ScramLoginModule";
+        var config = kafkaConfig(profile);
+        config.put("security.protocol", "SASL_SSL");
+        config.put("sasl.mechanism", mechanism);
+        config.put("sasl.jaas.config", "org.apache.kafka.common.security.%s required username=\"%s\" password=\"%s\";".formatted(module, user, password));
+        return config;
+    }
+
+    @Override
+    public void close() {
+        channels.forEach(ManagedChannel::shutdownNow);
+        stop.run();
+    }
+}
