@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security.authn;
 
+import dev.weir.metadata.security.ScramVerifier;
+import java.util.Arrays;
+import java.math.BigInteger;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.authn.LoginResult.Login;
 import dev.weir.broker.security.authn.LoginResult.Rejected;
@@ -29,10 +32,7 @@ final class StoredPasswords {
     private static final List<Mechanism> MECHANISMS =
             List.of(Mechanism.SCRAM_SHA_256, Mechanism.SCRAM_SHA_512);
 
-    /// Kafka's tools write salts as numbers in base 36.
-    private static final String TEXT_SALT_DIGITS = "0123456789abcdefghijklmnopqrstuvwxyz";
-
-    private static final int DEFAULT_SALT_BYTES = 32;
+    private static final int TEXT_SALT_BITS = 130;
 
     private final Source source;
     private final byte[] decoyKey;
@@ -131,35 +131,27 @@ final class StoredPasswords {
 
     private ScramCredential decoy(String user, Mechanism mechanism) {
         var model = find(source.firstUser(), mechanism);
-        var salt = new byte[model == null ? DEFAULT_SALT_BYTES : model.salt().length];
         var formatter = formatter(mechanism);
         try {
-            var block = formatter.hmac(decoyKey, user.getBytes(StandardCharsets.UTF_8));
-            boolean isText = model != null && isText(model.salt());
-            for (int i = 0; i < salt.length; i++) {
-                if (i % block.length == 0) {
-                    block = formatter.hmac(decoyKey, block);
-                }
-                int value = Byte.toUnsignedInt(block[i % block.length]);
-                salt[i] =
-                        (byte)
-                                (isText
-                                        ? TEXT_SALT_DIGITS.charAt(value % TEXT_SALT_DIGITS.length())
-                                        : value);
-            }
-            var key = new byte[block.length];
-            int iterations =
-                    model == null
-                            ? ScramMechanism.SCRAM_SHA_256.minIterations()
-                            : model.iterations();
-            return new ScramCredential(salt, key, key, iterations);
+            var random = formatter.hmac(decoyKey, user.getBytes(StandardCharsets.UTF_8));
+            var salt =
+                    model == null || isText(model.salt())
+                            ? textSalt(random)
+                            : Arrays.copyOf(random, Math.min(random.length, model.salt().length));
+            var key = new byte[random.length];
+            return new ScramCredential(salt, key, key, model == null ? ScramVerifier.MIN_ITERATIONS : model.iterations());
         } catch (InvalidKeyException e) {
             throw new IllegalStateException(e);
         }
     }
 
+    /// Returns a salt with the distribution of those that Weir and Kafka's tools generate.
+    private static byte[] textSalt(byte[] random) {
+        var number = new BigInteger(1, random).shiftRight(random.length * Byte.SIZE - TEXT_SALT_BITS);
+        return number.toString(Character.MAX_RADIX).getBytes(StandardCharsets.UTF_8);
+    }
+
     private static boolean isText(byte[] salt) {
-        return IntStream.range(0, salt.length)
-                .allMatch(i -> TEXT_SALT_DIGITS.indexOf(salt[i]) >= 0);
+        return IntStream.range(0, salt.length).allMatch(i -> Character.digit(salt[i], Character.MAX_RADIX) >= 0);
     }
 }

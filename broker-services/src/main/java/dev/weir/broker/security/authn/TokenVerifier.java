@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security.authn;
 
+import dev.weir.metadata.security.SecurityValidator;
 import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JOSEObjectType;
 import com.nimbusds.jose.JWSAlgorithm;
@@ -44,8 +45,6 @@ final class TokenVerifier {
                     JWSAlgorithm.ES256,
                     JWSAlgorithm.ES384,
                     JWSAlgorithm.ES512);
-
-    private static final int MAX_NAME_CHARS = 255;
 
     private final TokenSettings settings;
     private final IssuerKeys keys;
@@ -149,18 +148,11 @@ final class TokenVerifier {
         var expiry = claims.getExpirationTime();
         if (expiry == null
                 || !(claims.getClaim(settings.userClaim()) instanceof String name)
-                || !isValidName(name)) {
+                || SecurityValidator.userName(name).isPresent()) {
             return new Rejected(LoginFailure.TOKEN_CLAIMS);
         }
         long expiresAtMs =
                 expiry.toInstant().plusSeconds(settings.clockSkewSeconds()).toEpochMilli();
         return new Login(new Principal.User(name), mechanism, expiresAtMs, null);
-    }
-
-    private static boolean isValidName(String name) {
-        return !name.isBlank()
-                && name.length() <= MAX_NAME_CHARS
-                && name.chars().noneMatch(Character::isISOControl)
-                && !name.equalsIgnoreCase(Principal.ANONYMOUS.name());
     }
 }

@@ -107,14 +107,12 @@ class PasswordLoginTest {
         var decoy = challenge(node, "nobody");
         try (var otherNode = new TestAuthentication(null, 0)) {
             otherNode.setPassword("alice", "secret", SCRAM);
-            while (challenge(otherNode, "alice").salt().length != real.salt().length) {
-                otherNode.setPassword("alice", "secret", SCRAM);
-            }
+            
             assertThat(challenge(otherNode, "nobody").salt()).isEqualTo(decoy.salt());
         }
         assertThat(challenge(node, "somebody").salt()).isNotEqualTo(decoy.salt());
-        assertThat(decoy.salt()).hasSameSizeAs(real.salt());
-        assertThat(new String(decoy.salt(), StandardCharsets.UTF_8)).matches("[0-9a-z]+");
+        
+        assertThat(List.of(real, decoy)).allSatisfy(each -> assertThat(each.salt()).asString(StandardCharsets.UTF_8).matches("1?[0-9a-z]{20,25}"));
         assertThat(decoy.iterations()).isEqualTo(real.iterations());
 
         assertThat(List.of(scram("nobody", "secret", n -> n), scram("alice", "wrong", n -> n), plain("\0nobody\0secret"), plain("\0alice\0wrong")))
