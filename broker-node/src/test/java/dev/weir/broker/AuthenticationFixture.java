@@ -1,5 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
+import dev.weir.api.v1.AclPermission;
+import dev.weir.api.v1.AclOperation;
+import dev.weir.api.v1.AclPatternType;
+import dev.weir.api.v1.AclResourceType;
+import dev.weir.api.v1.CreateAclsRequest;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.SslContextBuilder;
@@ -44,7 +49,7 @@ import dev.weir.broker.security.RequestContext;
 import java.util.Set;
 
 /// Runs nodes with `tls.dir` and a token issuer, and creates the credentials of their clients. Every
-/// principal may do everything, so only authentication can refuse a request.
+/// user may do everything, so only authentication can refuse a request.
 public final class AuthenticationFixture implements AutoCloseable {
 
     public static final String PASSWORD = "correct,=:hörse";
@@ -116,6 +121,12 @@ public final class AuthenticationFixture implements AutoCloseable {
         node = started;
         stop = closer;
         admin = channel(certificates.superUser(directory.resolve("admin")));
+        var acls = CreateAclsRequest.newBuilder();
+        Map.of(AclResourceType.ACL_RESOURCE_TYPE_TOPIC, "*", AclResourceType.ACL_RESOURCE_TYPE_GROUP, "*", AclResourceType.ACL_RESOURCE_TYPE_CLUSTER, "kafka-cluster")
+                .forEach((type, name) -> acls.addAclsBuilder().setResourceType(type).setResourceName(name)
+                        .setPatternType(AclPatternType.ACL_PATTERN_TYPE_LITERAL).setPrincipal("User:*").setHost("*")
+                        .setOperation(AclOperation.ACL_OPERATION_ALL).setPermission(AclPermission.ACL_PERMISSION_ALLOW));
+        var _ = SecurityServiceGrpc.newBlockingStub(admin).createAcls(acls.build());
         return this;
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import org.apache.kafka.common.requests.MetadataRequest;
 import dev.weir.broker.security.authn.LoginFailure;
 import dev.weir.kafka.KafkaApi;
 import dev.weir.metadata.common.Endpoint;
@@ -23,6 +24,9 @@ record UnauthenticatedResponses(Endpoint advertised) {
     /// Stands in for this node's id.
     private static final int BROKER_ID = 0;
 
+    /// Carries the error for a request for all topics, which would otherwise look like an empty cluster.
+    private static final String PLACEHOLDER_TOPIC = "__authentication_required";
+
     /// Returns null if the request has no response.
     ///
     /// @throws RuntimeException if the body is malformed
@@ -41,6 +45,9 @@ record UnauthenticatedResponses(Endpoint advertised) {
                                     .setNodeId(BROKER_ID)
                                     .setHost(advertised.host())
                                     .setPort(advertised.port()));
+            if (((MetadataRequest) request).isAllTopics()) {
+                metadata.topics().add(new MetadataResponseData.MetadataResponseTopic().setName(PLACEHOLDER_TOPIC).setIsInternal(true).setErrorCode(errorOf(api).code()));
+            }
         }
         return response.data();
     }

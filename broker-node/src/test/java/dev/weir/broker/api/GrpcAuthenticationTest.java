@@ -29,7 +29,7 @@ import java.util.concurrent.TimeUnit;
 import dev.weir.broker.AuthenticationFixture;
 import java.io.UncheckedIOException;
 import io.grpc.MethodDescriptor;
-import org.apache.kafka.common.compress.Compression;
+import dev.weir.record.Compression;
 import com.google.protobuf.ByteString;
 import dev.weir.api.v1.TopicRef;
 import org.junit.jupiter.api.Test;

@@ -115,7 +115,7 @@ final class ErrorsDocGenerator {
                 | A message larger than `grpc.max.message.bytes`, before or after decompression | The call ends with `RESOURCE_EXHAUSTED`. |
                 | An unknown service or method | The call ends with `UNIMPLEMENTED`. |
                 | Bytes that are not a valid protobuf message | The call ends with `INTERNAL` or `CANCELLED`. |
-                | Headers larger than 8 KiB | The stream or the connection is closed. |
+                | Headers larger than 8 KiB, or 24 KiB if tokens are enabled | The stream or the connection is closed. |
                 | More concurrent calls on one connection than `connection.calls.max` (default 256) | The stream or the connection is closed. |
                 | More than 1,000 HTTP/2 stream resets on one connection in 30 seconds | The connection is closed. |
                 """);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
+import org.apache.kafka.common.message.DescribeAclsRequestData;
 import javax.security.auth.login.AppConfigurationEntry;
 import javax.security.auth.callback.Callback;
 import org.apache.kafka.common.security.oauthbearer.internals.secured.BasicOAuthBearerToken;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import java.nio.file.Path;
 import java.util.List;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.common.compress.Compression;
+import dev.weir.record.Compression;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import java.nio.file.Files;
 import org.junit.jupiter.api.BeforeEach;
@@ -53,9 +54,7 @@ import org.junit.jupiter.api.Test;
 import java.util.stream.Stream;
 import dev.weir.broker.security.RequestContext;
 import org.apache.kafka.common.message.MetadataRequestData;
-import dev.weir.client.NewTopic;
 import java.util.ArrayList;
-import dev.weir.client.Admin;
 import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import dev.weir.broker.AuthenticationFixture;
 import org.junit.jupiter.api.AfterAll;
@@ -176,6 +175,8 @@ class KafkaAuthenticationTest {
     void kcatWithoutCredentialsReportsAnAuthorizationError() throws Exception {
         var record = Files.writeString(directory.resolve("record"), "a");
 
+        assertThat(kcat("security.protocol=ssl", "-L")).contains("authorization failed").doesNotContain(TOPIC);
+
         assertThat(kcat("security.protocol=ssl", "-C", "-t", TOPIC)).contains("authorization failed");
         assertThat(kcat("security.protocol=ssl", "-P", "-t", TOPIC, record.toString())).contains("authorization failed");
     }
@@ -188,14 +189,18 @@ class KafkaAuthenticationTest {
                     continue;
                 }
                 var type = ApiMessageType.fromApiKey(api.key());
+                var request = type.newRequest();
+                if (request instanceof DescribeAclsRequestData filter) {
+                    filter.setResourceTypeFilter((byte) 1).setOperation((byte) 1).setPermissionType((byte) 1);
+                }
                 for (int version = api.minVersion(); version <= api.maxVersion(); version++) {
-                    assertThat(client.call(api, version, type.newRequest(), type.newResponse()).toString()).doesNotContain(TOPIC);
+                    assertThat(client.call(api, version, request, type.newResponse()).toString()).doesNotContain(TOPIC);
                 }
             }
             assertThat(errorOf(client.call(KafkaApi.PRODUCE, 9, produce(), new ProduceResponseData()))).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
             var metadata = client.call(KafkaApi.METADATA, 12, new MetadataRequestData().setTopics(null), new MetadataResponseData());
             assertThat(metadata.clusterId()).isNull();
-            assertThat(metadata.topics()).isEmpty();
+            assertThat(metadata.topics()).extracting(topic -> topic.name()).containsExactly("__authentication_required");
             assertThat(node.takeUsers()).isEmpty();
 
             assertThat(login(client, "alice").errorCode()).as("the client may still log in").isZero();

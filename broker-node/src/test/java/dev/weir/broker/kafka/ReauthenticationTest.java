@@ -9,7 +9,6 @@ import java.util.ArrayDeque;
 import org.junit.jupiter.api.Tag;
 import java.nio.file.Path;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
-import dev.weir.client.TopicPartition;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.serialization.StringDeserializer;
