@@ -32,6 +32,7 @@ import io.grpc.MethodDescriptor;
 import dev.weir.record.Compression;
 import com.google.protobuf.ByteString;
 import dev.weir.api.v1.TopicRef;
+import dev.weir.api.v1.StartPosition;
 import org.junit.jupiter.api.Test;
 import dev.weir.api.v1.SecurityServiceGrpc;
 import dev.weir.api.v1.FetchServiceGrpc;
@@ -201,7 +202,7 @@ class GrpcAuthenticationTest {
         assertThat(responses.end).isCompletedWithValue("CREDENTIALS_EXPIRED");
         assertThat(whoAmI(erin)).isEqualTo("UNAUTHENTICATED");
         var read = FetchServiceGrpc.newBlockingStub(with(anonymous, basic("alice", PASSWORD)))
-                .read(ReadRequest.newBuilder().setTopic(topic).setPartition(0).build());
+                .read(ReadRequest.newBuilder().setTopic(topic).setPartition(0).setStart(StartPosition.newBuilder().setOffset(0)).build());
         assertThat(read.getHighWatermark()).isEqualTo(acknowledged);
     }
 
