@@ -1,55 +1,59 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
-import dev.weir.api.v1.AclPermission;
-import dev.weir.api.v1.AclOperation;
-import dev.weir.api.v1.AclPatternType;
-import dev.weir.api.v1.AclResourceType;
-import dev.weir.api.v1.CreateAclsRequest;
-import io.netty.handler.ssl.JdkSslContext;
-import io.netty.handler.ssl.SslProvider;
-import io.netty.handler.ssl.SslContextBuilder;
-import java.util.concurrent.CopyOnWriteArrayList;
-import dev.weir.broker.security.Authenticator;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.List;
-import java.nio.file.Path;
-import io.grpc.TlsChannelCredentials;
-import dev.weir.api.v1.DeleteUserRequest;
-import java.nio.file.Files;
-import io.grpc.ManagedChannel;
-import com.nimbusds.jose.jwk.JWKSet;
-import com.nimbusds.jwt.SignedJWT;
+
 import com.nimbusds.jose.JOSEException;
-import java.util.Map;
-import io.grpc.Grpc;
-import dev.weir.api.v1.CreateTopicRequest;
-import dev.weir.broker.security.Authorizer;
-import java.io.IOException;
-import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
-import java.util.HashMap;
-import java.util.Date;
-import dev.weir.api.v1.CreateUserRequest;
-import dev.weir.api.v1.SecurityServiceGrpc;
-import java.util.UUID;
-import dev.weir.api.v1.AdminServiceGrpc;
-import dev.weir.broker.security.Principal;
-import com.nimbusds.jose.crypto.ECDSASigner;
-import dev.weir.api.v1.SetPasswordRequest;
-import java.time.Duration;
-import com.nimbusds.jose.jwk.Curve;
-import com.nimbusds.jose.jwk.ECKey;
 import com.nimbusds.jose.JWSAlgorithm;
 import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jose.crypto.ECDSASigner;
+import com.nimbusds.jose.jwk.Curve;
+import com.nimbusds.jose.jwk.ECKey;
+import com.nimbusds.jose.jwk.JWKSet;
+import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
 import com.nimbusds.jwt.JWTClaimsSet;
-import dev.weir.broker.config.BrokerConfig;
-import java.net.Socket;
-import java.util.stream.Stream;
-import java.time.Instant;
-import dev.weir.broker.security.RequestContext;
-import java.util.Set;
+import com.nimbusds.jwt.SignedJWT;
 
-/// Runs nodes with `tls.dir` and a token issuer, and creates the credentials of their clients. Every
-/// user may do everything, so only authentication can refuse a request.
+import dev.weir.api.v1.AclOperation;
+import dev.weir.api.v1.AclPatternType;
+import dev.weir.api.v1.AclPermission;
+import dev.weir.api.v1.AclResourceType;
+import dev.weir.api.v1.AdminServiceGrpc;
+import dev.weir.api.v1.CreateAclsRequest;
+import dev.weir.api.v1.CreateTopicRequest;
+import dev.weir.api.v1.CreateUserRequest;
+import dev.weir.api.v1.DeleteUserRequest;
+import dev.weir.api.v1.SecurityServiceGrpc;
+import dev.weir.api.v1.SetPasswordRequest;
+import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.security.Authenticator;
+import dev.weir.broker.security.Authorizer;
+import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.RequestContext;
+
+import io.grpc.Grpc;
+import io.grpc.ManagedChannel;
+import io.grpc.TlsChannelCredentials;
+import io.netty.handler.ssl.JdkSslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Date;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+
+/// Runs nodes with `tls.dir` and a token issuer, and creates the credentials of their clients.
+/// Every user may do everything, so only authentication can refuse a request.
 public final class AuthenticationFixture implements AutoCloseable {
 
     public static final String PASSWORD = "correct,=:hörse";
@@ -69,7 +73,8 @@ public final class AuthenticationFixture implements AutoCloseable {
     private AuthenticationFixture(Path directory, Map<String, String> overrides) throws Exception {
         this.directory = directory;
         issuerKey = new ECKeyGenerator(Curve.P_256).keyID("1").generate();
-        var keys = Files.writeString(directory.resolve("keys.json"), new JWKSet(issuerKey).toString());
+        var keys =
+                Files.writeString(directory.resolve("keys.json"), new JWKSet(issuerKey).toString());
         settings.put("sasl.oauthbearer.jwks.endpoint.url", keys.toUri().toString());
         settings.put("sasl.oauthbearer.expected.issuer", ISSUER);
         settings.put("sasl.oauthbearer.expected.audience", "weir");
@@ -79,7 +84,8 @@ public final class AuthenticationFixture implements AutoCloseable {
     }
 
     /// Starts one node.
-    public static AuthenticationFixture startNode(Path directory, Map<String, String> overrides) throws Exception {
+    public static AuthenticationFixture startNode(Path directory, Map<String, String> overrides)
+            throws Exception {
         var fixture = new AuthenticationFixture(directory, overrides);
         var settings = TestNode.settings(directory, UUID.randomUUID());
         settings.putAll(fixture.settingsOf(1));
@@ -91,7 +97,8 @@ public final class AuthenticationFixture implements AutoCloseable {
     }
 
     /// Starts three nodes. Clients connect to the first one, which is a Kafka gateway.
-    public static AuthenticationFixture startGateway(Path directory, Map<String, String> overrides) throws Exception {
+    public static AuthenticationFixture startGateway(Path directory, Map<String, String> overrides)
+            throws Exception {
         var fixture = new AuthenticationFixture(directory, overrides);
         var address = "127.0.0.1:" + TestNode.freePort();
         var cluster =
@@ -113,7 +120,9 @@ public final class AuthenticationFixture implements AutoCloseable {
 
     private Map<String, String> settingsOf(int nodeId) {
         var all = new HashMap<>(settings);
-        all.put("tls.dir", certificates.node(directory.resolve("tls-" + nodeId), nodeId).toString());
+        all.put(
+                "tls.dir",
+                certificates.node(directory.resolve("tls-" + nodeId), nodeId).toString());
         return all;
     }
 
@@ -122,10 +131,23 @@ public final class AuthenticationFixture implements AutoCloseable {
         stop = closer;
         admin = channel(certificates.superUser(directory.resolve("admin")));
         var acls = CreateAclsRequest.newBuilder();
-        Map.of(AclResourceType.ACL_RESOURCE_TYPE_TOPIC, "*", AclResourceType.ACL_RESOURCE_TYPE_GROUP, "*", AclResourceType.ACL_RESOURCE_TYPE_CLUSTER, "kafka-cluster")
-                .forEach((type, name) -> acls.addAclsBuilder().setResourceType(type).setResourceName(name)
-                        .setPatternType(AclPatternType.ACL_PATTERN_TYPE_LITERAL).setPrincipal("User:*").setHost("*")
-                        .setOperation(AclOperation.ACL_OPERATION_ALL).setPermission(AclPermission.ACL_PERMISSION_ALLOW));
+        Map.of(
+                        AclResourceType.ACL_RESOURCE_TYPE_TOPIC,
+                        "*",
+                        AclResourceType.ACL_RESOURCE_TYPE_GROUP,
+                        "*",
+                        AclResourceType.ACL_RESOURCE_TYPE_CLUSTER,
+                        "kafka-cluster")
+                .forEach(
+                        (type, name) ->
+                                acls.addAclsBuilder()
+                                        .setResourceType(type)
+                                        .setResourceName(name)
+                                        .setPatternType(AclPatternType.ACL_PATTERN_TYPE_LITERAL)
+                                        .setPrincipal("User:*")
+                                        .setHost("*")
+                                        .setOperation(AclOperation.ACL_OPERATION_ALL)
+                                        .setPermission(AclPermission.ACL_PERMISSION_ALLOW));
         var _ = SecurityServiceGrpc.newBlockingStub(admin).createAcls(acls.build());
         return this;
     }
@@ -150,27 +172,48 @@ public final class AuthenticationFixture implements AutoCloseable {
 
     /// Returns the sum of the node's series whose names and labels contain all of `parts`.
     public double metric(String... parts) {
-        return node.scrapeMetrics().lines()
+        return node.scrapeMetrics()
+                .lines()
                 .filter(line -> !line.startsWith("#") && Stream.of(parts).allMatch(line::contains))
                 .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
                 .sum();
     }
 
     public void createTopic(String name, int partitions) {
-        var _ = AdminServiceGrpc.newBlockingStub(admin).createTopic(CreateTopicRequest.newBuilder().setName(name).setPartitions(partitions).build());
+        var _ =
+                AdminServiceGrpc.newBlockingStub(admin)
+                        .createTopic(
+                                CreateTopicRequest.newBuilder()
+                                        .setName(name)
+                                        .setPartitions(partitions)
+                                        .build());
     }
 
     /// Creates a user with [#PASSWORD].
     public void createUser(String name) {
-        var _ = SecurityServiceGrpc.newBlockingStub(admin).createUser(CreateUserRequest.newBuilder().setName(name).setPassword(PASSWORD).build());
+        var _ =
+                SecurityServiceGrpc.newBlockingStub(admin)
+                        .createUser(
+                                CreateUserRequest.newBuilder()
+                                        .setName(name)
+                                        .setPassword(PASSWORD)
+                                        .build());
     }
 
     public void changePassword(String name) {
-        var _ = SecurityServiceGrpc.newBlockingStub(admin).setPassword(SetPasswordRequest.newBuilder().setName(name).setPassword("other " + PASSWORD).build());
+        var _ =
+                SecurityServiceGrpc.newBlockingStub(admin)
+                        .setPassword(
+                                SetPasswordRequest.newBuilder()
+                                        .setName(name)
+                                        .setPassword("other " + PASSWORD)
+                                        .build());
     }
 
     public void deleteUser(String name) {
-        var _ = SecurityServiceGrpc.newBlockingStub(admin).deleteUser(DeleteUserRequest.newBuilder().setName(name).build());
+        var _ =
+                SecurityServiceGrpc.newBlockingStub(admin)
+                        .deleteUser(DeleteUserRequest.newBuilder().setName(name).build());
     }
 
     /// Returns a profile with only the CA's certificate.
@@ -189,30 +232,47 @@ public final class AuthenticationFixture implements AutoCloseable {
     /// Returns a token of several KiB.
     public String token(String user, Duration validity) throws JOSEException {
         var claims =
-                new JWTClaimsSet.Builder().issuer(ISSUER).audience("weir").subject(user).claim("groups", "g".repeat(10_000))
+                new JWTClaimsSet.Builder()
+                        .issuer(ISSUER)
+                        .audience("weir")
+                        .subject(user)
+                        .claim("groups", "g".repeat(10_000))
                         .expirationTime(Date.from(Instant.now().plus(validity)));
-        var token = new SignedJWT(new JWSHeader.Builder(JWSAlgorithm.ES256).keyID("1").build(), claims.build());
+        var token =
+                new SignedJWT(
+                        new JWSHeader.Builder(JWSAlgorithm.ES256).keyID("1").build(),
+                        claims.build());
         token.sign(new ECDSASigner(issuerKey));
         return token.serialize();
     }
 
     /// Opens a channel, which is closed with the fixture.
     public ManagedChannel channel(Path profile) throws IOException {
-        var credentials = TlsChannelCredentials.newBuilder().trustManager(profile.resolve("ca.crt").toFile());
+        var credentials =
+                TlsChannelCredentials.newBuilder().trustManager(profile.resolve("ca.crt").toFile());
         if (Files.exists(profile.resolve("tls.crt"))) {
-            credentials.keyManager(profile.resolve("tls.crt").toFile(), profile.resolve("tls.key").toFile());
+            credentials.keyManager(
+                    profile.resolve("tls.crt").toFile(), profile.resolve("tls.key").toFile());
         }
-        var channel = Grpc.newChannelBuilderForAddress("127.0.0.1", port(), credentials.build()).build();
+        var channel =
+                Grpc.newChannelBuilderForAddress("127.0.0.1", port(), credentials.build()).build();
         channels.add(channel);
         return channel;
     }
 
     public Socket socket(Path profile) throws IOException {
-        var builder = SslContextBuilder.forClient().sslProvider(SslProvider.JDK).trustManager(profile.resolve("ca.crt").toFile());
+        var builder =
+                SslContextBuilder.forClient()
+                        .sslProvider(SslProvider.JDK)
+                        .trustManager(profile.resolve("ca.crt").toFile());
         if (Files.exists(profile.resolve("tls.crt"))) {
-            builder.keyManager(profile.resolve("tls.crt").toFile(), profile.resolve("tls.key").toFile());
+            builder.keyManager(
+                    profile.resolve("tls.crt").toFile(), profile.resolve("tls.key").toFile());
         }
-        return ((JdkSslContext) builder.build()).context().getSocketFactory().createSocket("127.0.0.1", port());
+        return ((JdkSslContext) builder.build())
+                .context()
+                .getSocketFactory()
+                .createSocket("127.0.0.1", port());
     }
 
     /// Returns the settings of a Kafka client that uses TLS without SASL.
@@ -224,19 +284,25 @@ public final class AuthenticationFixture implements AutoCloseable {
         config.put("ssl.truststore.certificates", certificates.authorityPem());
         if (Files.exists(profile.resolve("tls.crt"))) {
             config.put("ssl.keystore.type", "PEM");
-            config.put("ssl.keystore.certificate.chain", Files.readString(profile.resolve("tls.crt")));
+            config.put(
+                    "ssl.keystore.certificate.chain", Files.readString(profile.resolve("tls.crt")));
             config.put("ssl.keystore.key", Files.readString(profile.resolve("tls.key")));
         }
         return config;
     }
 
     /// Returns the settings of a Kafka client that logs in with SCRAM or PLAIN.
-    public Map<String, Object> kafkaConfig(Path profile, String mechanism, String user, String password) throws IOException {
-        var module = mechanism.equals("PLAIN") ? "plain.PlainLoginModule" : "scram.ScramLoginModule";
+    public Map<String, Object> kafkaConfig(
+            Path profile, String mechanism, String user, String password) throws IOException {
+        var module =
+                mechanism.equals("PLAIN") ? "plain.PlainLoginModule" : "scram.ScramLoginModule";
         var config = kafkaConfig(profile);
         config.put("security.protocol", "SASL_SSL");
         config.put("sasl.mechanism", mechanism);
-        config.put("sasl.jaas.config", "org.apache.kafka.common.security.%s required username=\"%s\" password=\"%s\";".formatted(module, user, password));
+        config.put(
+                "sasl.jaas.config",
+                "org.apache.kafka.common.security.%s required username=\"%s\" password=\"%s\";"
+                        .formatted(module, user, password));
         return config;
     }
 

@@ -49,6 +49,10 @@ final class ConnectionLogin implements AutoCloseable {
 
     private static final long LOGIN_TIMEOUT_MS = 10_000;
 
+    /// Allows for a request that was sent just before the end of the session. It never extends a
+    /// token.
+    private static final long TRANSIT_MS = 1_000;
+
     /// A client logs in again only after its open requests, so it gets this long after the last
     /// one.
     private static final long SESSION_GRACE_MS = 500;
@@ -304,7 +308,11 @@ final class ConnectionLogin implements AutoCloseable {
         accept(accepted);
         long lifetimeMs = shared.service.sessionLifetimeMs(accepted);
         if (lifetimeMs > 0) {
-            sessionTimer = schedule(() -> endSession(false), lifetimeMs);
+            long delayMs =
+                    Math.min(
+                            lifetimeMs + TRANSIT_MS,
+                            accepted.expiresAtMs() - System.currentTimeMillis());
+            sessionTimer = schedule(() -> endSession(false), delayMs);
         }
         return lifetimeMs;
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import org.apache.kafka.common.requests.MetadataRequest;
 import dev.weir.broker.security.authn.LoginFailure;
 import dev.weir.kafka.KafkaApi;
 import dev.weir.metadata.common.Endpoint;
@@ -12,6 +11,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Readable;
 import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.MetadataRequest;
 import org.jspecify.annotations.Nullable;
 
 /// Creates the responses to a client that has not logged in. They are built from the request alone,
@@ -24,7 +24,8 @@ record UnauthenticatedResponses(Endpoint advertised) {
     /// Stands in for this node's id.
     private static final int BROKER_ID = 0;
 
-    /// Carries the error for a request for all topics, which would otherwise look like an empty cluster.
+    /// Carries the error for a request for all topics, which would otherwise look like an empty
+    /// cluster.
     private static final String PLACEHOLDER_TOPIC = "__authentication_required";
 
     /// Returns null if the request has no response.
@@ -46,7 +47,12 @@ record UnauthenticatedResponses(Endpoint advertised) {
                                     .setHost(advertised.host())
                                     .setPort(advertised.port()));
             if (((MetadataRequest) request).isAllTopics()) {
-                metadata.topics().add(new MetadataResponseData.MetadataResponseTopic().setName(PLACEHOLDER_TOPIC).setIsInternal(true).setErrorCode(errorOf(api).code()));
+                metadata.topics()
+                        .add(
+                                new MetadataResponseData.MetadataResponseTopic()
+                                        .setName(PLACEHOLDER_TOPIC)
+                                        .setIsInternal(true)
+                                        .setErrorCode(errorOf(api).code()));
             }
         }
         return response.data();

@@ -1,63 +1,70 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.api;
-import io.grpc.ConnectivityState;
-import static org.assertj.core.api.Assertions.assertThat;
+
 import static dev.weir.broker.AuthenticationFixture.PASSWORD;
-import java.util.Map;
-import dev.weir.broker.net.ContextHeader;
-import io.grpc.stub.MetadataUtils;
-import dev.weir.api.v1.ProduceRequest;
-import dev.weir.api.v1.MetadataServiceGrpc;
-import io.grpc.StatusRuntimeException;
-import dev.weir.api.v1.ProduceServiceGrpc;
-import java.nio.file.Path;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.io.TempDir;
-import io.grpc.health.v1.HealthCheckRequest;
-import io.grpc.Metadata;
-import java.util.concurrent.CompletableFuture;
-import io.grpc.CallOptions;
-import java.util.List;
-import io.grpc.reflection.v1.ServerReflectionGrpc;
-import dev.weir.api.v1.WhoAmIRequest;
-import dev.weir.api.v1.ConsumeRequest;
-import java.time.Duration;
-import dev.weir.broker.kafka.RecordRequestFactory;
-import dev.weir.api.v1.WatchMetadataRequest;
-import org.junit.jupiter.api.BeforeAll;
-import java.util.concurrent.TimeUnit;
-import dev.weir.broker.AuthenticationFixture;
-import java.io.UncheckedIOException;
-import io.grpc.MethodDescriptor;
-import dev.weir.record.Compression;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
-import dev.weir.api.v1.TopicRef;
-import dev.weir.api.v1.StartPosition;
-import org.junit.jupiter.api.Test;
-import dev.weir.api.v1.SecurityServiceGrpc;
-import dev.weir.api.v1.FetchServiceGrpc;
-import io.grpc.health.v1.HealthGrpc;
-import io.grpc.stub.StreamObserver;
-import dev.weir.api.v1.ProduceResponse;
-import java.util.Base64;
-import dev.weir.client.net.ClusterIdHeader;
-import io.grpc.ClientInterceptors;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.BlockingQueue;
-import org.junit.jupiter.api.Tag;
-import java.util.stream.IntStream;
-import java.io.IOException;
-import dev.weir.broker.security.RequestContext;
 import com.google.rpc.ErrorInfo;
-import io.grpc.stub.ClientCalls;
+
+import dev.weir.api.v1.ConsumeRequest;
+import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.GroupServiceGrpc;
-import java.util.UUID;
+import dev.weir.api.v1.MetadataServiceGrpc;
+import dev.weir.api.v1.ProduceRequest;
+import dev.weir.api.v1.ProduceResponse;
+import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.ReadRequest;
+import dev.weir.api.v1.SecurityServiceGrpc;
+import dev.weir.api.v1.StartPosition;
+import dev.weir.api.v1.TopicRef;
+import dev.weir.api.v1.WatchMetadataRequest;
+import dev.weir.api.v1.WhoAmIRequest;
+import dev.weir.broker.AuthenticationFixture;
+import dev.weir.broker.kafka.RecordRequestFactory;
+import dev.weir.broker.net.ContextHeader;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.client.net.ClusterIdHeader;
+import dev.weir.record.Compression;
+
+import io.grpc.CallOptions;
 import io.grpc.Channel;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.nio.charset.StandardCharsets;
+import io.grpc.ClientInterceptors;
+import io.grpc.ConnectivityState;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.StatusRuntimeException;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthGrpc;
 import io.grpc.protobuf.StatusProto;
+import io.grpc.reflection.v1.ServerReflectionGrpc;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
+import io.grpc.stub.StreamObserver;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
 
 /// Tests logins over gRPC with generated stubs.
 @Tag("long")
@@ -65,7 +72,8 @@ class GrpcAuthenticationTest {
 
     private static final Duration HOUR = Duration.ofHours(1);
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
-    private static final Metadata.Key<String> AUTHORIZATION = Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+    private static final Metadata.Key<String> AUTHORIZATION =
+            Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
     @TempDir private static Path directory;
     private static AuthenticationFixture node;
@@ -109,13 +117,24 @@ class GrpcAuthenticationTest {
     @Test
     void onlyHealthAnswersWithoutCredentials() {
         var headers = new AtomicReference<Metadata>();
-        var health = HealthGrpc.newBlockingStub(anonymous).withInterceptors(MetadataUtils.newCaptureMetadataInterceptor(headers, new AtomicReference<>()));
-        assertThat(health.check(HealthCheckRequest.getDefaultInstance()).getStatus().name()).isEqualTo("SERVING");
+        var health =
+                HealthGrpc.newBlockingStub(anonymous)
+                        .withInterceptors(
+                                MetadataUtils.newCaptureMetadataInterceptor(
+                                        headers, new AtomicReference<>()));
+        assertThat(health.check(HealthCheckRequest.getDefaultInstance()).getStatus().name())
+                .isEqualTo("SERVING");
         assertThat(headers.get().keys()).doesNotContain(ClusterIdHeader.KEY.name());
 
         assertThat(whoAmI(anonymous)).isEqualTo("UNAUTHENTICATED");
-        assertThat(openStreams(anonymous)).allSatisfy(end -> assertThat(end).succeedsWithin(TIMEOUT).isEqualTo("UNAUTHENTICATED"));
-        assertThat(node.metric("weir_authentication_failures_total", "no_credentials")).isPositive();
+        assertThat(openStreams(anonymous))
+                .allSatisfy(
+                        end ->
+                                assertThat(end)
+                                        .succeedsWithin(TIMEOUT)
+                                        .isEqualTo("UNAUTHENTICATED"));
+        assertThat(node.metric("weir_authentication_failures_total", "no_credentials"))
+                .isPositive();
     }
 
     @Test
@@ -123,7 +142,8 @@ class GrpcAuthenticationTest {
         var headers = new Metadata();
         headers.put(ContextHeader.KEY, ContextHeader.encode(RequestContext.ofNode(1), 0));
         assertThat(whoAmI(with(anonymous, headers))).isEqualTo("UNAUTHENTICATED");
-        assertThat(whoAmI(with(with(anonymous, headers), basic("alice", PASSWORD)))).isEqualTo("alice");
+        assertThat(whoAmI(with(with(anonymous, headers), basic("alice", PASSWORD))))
+                .isEqualTo("alice");
 
         headers.put(ClusterIdHeader.KEY, UUID.randomUUID().toString());
         assertThat(whoAmI(with(anonymous, headers))).isEqualTo("UNAUTHENTICATED");
@@ -138,17 +158,25 @@ class GrpcAuthenticationTest {
         assertThat(whoAmI(with(carol, basic("Böqüárd,=x", PASSWORD)))).isEqualTo("Böqüárd,=x");
         assertThat(whoAmI(with(carol, "Bearer " + node.token("dave", HOUR)))).isEqualTo("dave");
         assertThat(whoAmI(with(carol, basic("alice", "wrong")))).isEqualTo("UNAUTHENTICATED");
-        assertThat(whoAmI(with(carol, "Bearer " + node.token("dave", HOUR.negated())))).isEqualTo("UNAUTHENTICATED");
-        assertThat(whoAmI(with(with(carol, basic("alice", PASSWORD)), basic("alice", PASSWORD)))).isEqualTo("UNAUTHENTICATED");
-        assertThat(whoAmI(node.channel(node.certificate("anonymous", HOUR)))).isEqualTo("UNAUTHENTICATED");
+        assertThat(whoAmI(with(carol, "Bearer " + node.token("dave", HOUR.negated()))))
+                .isEqualTo("UNAUTHENTICATED");
+        assertThat(whoAmI(with(with(carol, basic("alice", PASSWORD)), basic("alice", PASSWORD))))
+                .isEqualTo("UNAUTHENTICATED");
+        assertThat(whoAmI(node.channel(node.certificate("anonymous", HOUR))))
+                .isEqualTo("UNAUTHENTICATED");
     }
 
     @Test
     void concurrentCallsShareOneCheckOfThePassword() throws Exception {
         double before = node.metric("weir_authentication_logins_total", "Basic");
-        var stub = SecurityServiceGrpc.newFutureStub(with(node.channel(node.noCertificate()), basic("alice", PASSWORD)));
+        var stub =
+                SecurityServiceGrpc.newFutureStub(
+                        with(node.channel(node.noCertificate()), basic("alice", PASSWORD)));
 
-        for (var call : IntStream.range(0, 50).mapToObj(_ -> stub.whoAmI(WhoAmIRequest.getDefaultInstance())).toList()) {
+        for (var call :
+                IntStream.range(0, 50)
+                        .mapToObj(_ -> stub.whoAmI(WhoAmIRequest.getDefaultInstance()))
+                        .toList()) {
             assertThat(call.get().getName()).isEqualTo("alice");
         }
         assertThat(node.metric("weir_authentication_logins_total", "Basic")).isEqualTo(before + 1);
@@ -164,7 +192,12 @@ class GrpcAuthenticationTest {
         var idle = node.channel(node.certificate("carol", validity.minusSeconds(1)));
         assertThat(whoAmI(idle)).isEqualTo("carol");
 
-        assertThat(ends).allSatisfy(end -> assertThat(end).succeedsWithin(TIMEOUT).isEqualTo("CREDENTIALS_EXPIRED"));
+        assertThat(ends)
+                .allSatisfy(
+                        end ->
+                                assertThat(end)
+                                        .succeedsWithin(TIMEOUT)
+                                        .isEqualTo("CREDENTIALS_EXPIRED"));
         assertThat(whoAmI(byToken)).isEqualTo("UNAUTHENTICATED");
         var closed = new CompletableFuture<Boolean>();
         idle.notifyWhenStateChanged(ConnectivityState.READY, () -> closed.complete(true));
@@ -180,15 +213,21 @@ class GrpcAuthenticationTest {
         var responses = new Responses<ProduceResponse>();
         var requests = ProduceServiceGrpc.newStub(erin).produce(responses);
         var topic = TopicRef.newBuilder().setName("acks");
-        var request = ProduceRequest.newBuilder().setTopic(topic).setPartition(0)
-                .setRecordBatch(ByteString.copyFrom(RecordRequestFactory.batch(Compression.NONE, "a")));
+        var request =
+                ProduceRequest.newBuilder()
+                        .setTopic(topic)
+                        .setPartition(0)
+                        .setRecordBatch(
+                                ByteString.copyFrom(
+                                        RecordRequestFactory.batch(Compression.NONE, "a")));
 
         // Keep 50 requests in flight until the stream ends.
         int sent = 0;
         int acknowledged = 0;
         CompletableFuture<Void> deletion = null;
         long endNs = System.nanoTime() + TIMEOUT.toNanos();
-        while ((!responses.end.isDone() || !responses.messages.isEmpty()) && System.nanoTime() < endNs) {
+        while ((!responses.end.isDone() || !responses.messages.isEmpty())
+                && System.nanoTime() < endNs) {
             while (sent - acknowledged < 50) {
                 requests.onNext(request.setRequestId(++sent).build());
             }
@@ -201,28 +240,43 @@ class GrpcAuthenticationTest {
 
         assertThat(responses.end).isCompletedWithValue("CREDENTIALS_EXPIRED");
         assertThat(whoAmI(erin)).isEqualTo("UNAUTHENTICATED");
-        var read = FetchServiceGrpc.newBlockingStub(with(anonymous, basic("alice", PASSWORD)))
-                .read(ReadRequest.newBuilder().setTopic(topic).setPartition(0).setStart(StartPosition.newBuilder().setOffset(0)).build());
+        var read =
+                FetchServiceGrpc.newBlockingStub(with(anonymous, basic("alice", PASSWORD)))
+                        .read(
+                                ReadRequest.newBuilder()
+                                        .setTopic(topic)
+                                        .setPartition(0)
+                                        .setStart(StartPosition.newBuilder().setOffset(0))
+                                        .build());
         assertThat(read.getHighWatermark()).isEqualTo(acknowledged);
     }
 
     /// Opens each kind of stream, and returns the reasons for their ends.
     private static List<CompletableFuture<String>> openStreams(Channel channel) {
         var consume = ConsumeRequest.newBuilder();
-        consume.getStartBuilder().setGroup(UUID.randomUUID().toString()).getSubscriptionBuilder().addTopics("orders");
+        consume.getStartBuilder()
+                .setGroup(UUID.randomUUID().toString())
+                .getSubscriptionBuilder()
+                .addTopics("orders");
         return List.of(
                 open(channel, ProduceServiceGrpc.getProduceMethod(), null),
                 open(channel, FetchServiceGrpc.getFetchMethod(), null),
                 open(channel, GroupServiceGrpc.getJoinMethod(), null),
                 open(channel, GroupServiceGrpc.getConsumeMethod(), null),
                 open(channel, GroupServiceGrpc.getConsumeMethod(), consume.build()),
-                open(channel, MetadataServiceGrpc.getWatchMetadataMethod(), WatchMetadataRequest.getDefaultInstance()),
+                open(
+                        channel,
+                        MetadataServiceGrpc.getWatchMetadataMethod(),
+                        WatchMetadataRequest.getDefaultInstance()),
                 open(channel, ServerReflectionGrpc.getServerReflectionInfoMethod(), null));
     }
 
-    private static <Q, A> CompletableFuture<String> open(Channel channel, MethodDescriptor<Q, A> method, Q first) {
+    private static <Q, A> CompletableFuture<String> open(
+            Channel channel, MethodDescriptor<Q, A> method, Q first) {
         var responses = new Responses<A>();
-        var requests = ClientCalls.asyncBidiStreamingCall(channel.newCall(method, CallOptions.DEFAULT), responses);
+        var requests =
+                ClientCalls.asyncBidiStreamingCall(
+                        channel.newCall(method, CallOptions.DEFAULT), responses);
         if (first != null) {
             requests.onNext(first);
         }
@@ -235,7 +289,9 @@ class GrpcAuthenticationTest {
     /// Returns the caller's name, or the reason for the error.
     private static String whoAmI(Channel channel) {
         try {
-            return SecurityServiceGrpc.newBlockingStub(channel).whoAmI(WhoAmIRequest.getDefaultInstance()).getName();
+            return SecurityServiceGrpc.newBlockingStub(channel)
+                    .whoAmI(WhoAmIRequest.getDefaultInstance())
+                    .getName();
         } catch (StatusRuntimeException e) {
             return reason(e);
         }
@@ -255,7 +311,9 @@ class GrpcAuthenticationTest {
     }
 
     private static String basic(String user, String password) {
-        return "Basic " + Base64.getEncoder().encodeToString((user + ":" + password).getBytes(StandardCharsets.UTF_8));
+        return "Basic "
+                + Base64.getEncoder()
+                        .encodeToString((user + ":" + password).getBytes(StandardCharsets.UTF_8));
     }
 
     private static Channel with(Channel channel, String authorization) {
@@ -265,6 +323,7 @@ class GrpcAuthenticationTest {
     }
 
     private static Channel with(Channel channel, Metadata headers) {
-        return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+        return ClientInterceptors.intercept(
+                channel, MetadataUtils.newAttachHeadersInterceptor(headers));
     }
 }

@@ -1,64 +1,71 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
-import org.apache.kafka.common.message.DescribeAclsRequestData;
-import javax.security.auth.login.AppConfigurationEntry;
-import javax.security.auth.callback.Callback;
-import org.apache.kafka.common.security.oauthbearer.internals.secured.BasicOAuthBearerToken;
-import org.apache.kafka.common.security.oauthbearer.OAuthBearerTokenCallback;
-import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
-import org.apache.kafka.common.security.auth.AuthenticateCallbackHandler;
-import io.netty.buffer.ByteBufUtil;
-import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.admin.Admin;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.assertThat;
+
 import static dev.weir.broker.AuthenticationFixture.PASSWORD;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.common.message.FetchResponseData;
-import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.errors.SaslAuthenticationException;
-import org.junit.jupiter.api.Tag;
-import java.nio.file.Path;
-import java.util.List;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import dev.weir.record.Compression;
-import org.apache.kafka.common.message.SaslHandshakeRequestData;
-import java.nio.file.Files;
-import org.junit.jupiter.api.BeforeEach;
-import java.util.Map;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.weir.broker.AuthenticationFixture;
+import dev.weir.broker.net.ContextHeader;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.kafka.KafkaApi;
+import dev.weir.record.Compression;
+
+import io.netty.buffer.ByteBufUtil;
+
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.SaslAuthenticationException;
+import org.apache.kafka.common.message.ApiMessageType;
+import org.apache.kafka.common.message.DescribeAclsRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslAuthenticateResponseData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.message.SaslHandshakeResponseData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.security.auth.AuthenticateCallbackHandler;
+import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
+import org.apache.kafka.common.security.oauthbearer.OAuthBearerTokenCallback;
+import org.apache.kafka.common.security.oauthbearer.internals.secured.BasicOAuthBearerToken;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.params.provider.ValueSource;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import org.junit.jupiter.params.provider.ValueSource;
-import java.util.Arrays;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import dev.weir.broker.net.ContextHeader;
-import org.apache.kafka.common.message.SaslAuthenticateResponseData;
-import org.apache.kafka.common.message.SaslAuthenticateRequestData;
-import org.junit.jupiter.api.io.TempDir;
-import org.apache.kafka.common.serialization.StringSerializer;
 import java.nio.charset.StandardCharsets;
-import org.junit.jupiter.api.BeforeAll;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
-import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.message.ApiMessageType;
-import org.apache.kafka.common.message.MetadataResponseData;
-import org.apache.kafka.common.protocol.ApiMessage;
-import org.apache.kafka.common.message.ProduceResponseData;
-import org.apache.kafka.common.errors.AuthorizationException;
-import org.junit.jupiter.api.Test;
-import java.util.stream.Stream;
-import dev.weir.broker.security.RequestContext;
-import org.apache.kafka.common.message.MetadataRequestData;
 import java.util.ArrayList;
-import org.apache.kafka.common.message.SaslHandshakeResponseData;
-import dev.weir.broker.AuthenticationFixture;
-import org.junit.jupiter.api.AfterAll;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+import javax.security.auth.callback.Callback;
+import javax.security.auth.login.AppConfigurationEntry;
 
 /// Tests logins over Kafka's protocol with Kafka's Java client, kcat, and hand-written messages.
 @Tag("long")
@@ -110,7 +117,11 @@ class KafkaAuthenticationTest {
     @ParameterizedTest
     @ValueSource(strings = {"SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"})
     void kcatLogsInWithSpecialCharacters(String mechanism) throws Exception {
-        var output = kcat("security.protocol=sasl_ssl\nsasl.mechanisms=%s\nsasl.username=%s\nsasl.password=%s".formatted(mechanism, SPECIAL_NAME, PASSWORD), "-L");
+        var output =
+                kcat(
+                        "security.protocol=sasl_ssl\nsasl.mechanisms=%s\nsasl.username=%s\nsasl.password=%s"
+                                .formatted(mechanism, SPECIAL_NAME, PASSWORD),
+                        "-L");
 
         assertThat(output).contains("topic \"orders\" with 1 partitions");
         assertThat(node.takeUsers()).containsExactly(SPECIAL_NAME);
@@ -130,13 +141,21 @@ class KafkaAuthenticationTest {
                 .hasMessageContaining("the user name or password is wrong");
         try (var client = new RawKafkaClient(node.socket(carol))) {
             assertThat(handshake(client, 1, "PLAIN")).isEqualTo(Errors.NONE);
-            client.send(KafkaApi.SASL_AUTHENTICATE, 1, new SaslAuthenticateRequestData().setAuthBytes(plain("alice", "wrong")));
+            client.send(
+                    KafkaApi.SASL_AUTHENTICATE,
+                    1,
+                    new SaslAuthenticateRequestData().setAuthBytes(plain("alice", "wrong")));
             client.send(KafkaApi.PRODUCE, 9, produce());
             assertThat(client.receive().correlationId()).isEqualTo(1);
             assertThat(client.isClosed()).isTrue();
         }
         assertThat(node.takeUsers()).isEmpty();
-        assertThat(node.metric("weir_authentication_failures_total", "SCRAM-SHA-256", "invalid_password")).isPositive();
+        assertThat(
+                        node.metric(
+                                "weir_authentication_failures_total",
+                                "SCRAM-SHA-256",
+                                "invalid_password"))
+                .isPositive();
     }
 
     @Test
@@ -152,20 +171,34 @@ class KafkaAuthenticationTest {
     @Test
     void javaClientsWithoutCredentialsReportAnAuthorizationError() throws Exception {
         var config = node.kafkaConfig(node.noCertificate());
-        assertThatThrownBy(() -> send(config)).rootCause().isInstanceOf(AuthorizationException.class);
+        assertThatThrownBy(() -> send(config))
+                .rootCause()
+                .isInstanceOf(AuthorizationException.class);
         try (var admin = Admin.create(config)) {
-            for (var result : List.of(admin.describeCluster().clusterId(), admin.describeTopics(List.of(TOPIC)).allTopicNames(),
-                    admin.createTopics(List.of(new NewTopic("new", 1, (short) 1))).all(), admin.listGroups().all())) {
-                assertThatThrownBy(() -> result.get(20, TimeUnit.SECONDS)).rootCause().isInstanceOf(AuthorizationException.class);
+            for (var result :
+                    List.of(
+                            admin.describeCluster().clusterId(),
+                            admin.describeTopics(List.of(TOPIC)).allTopicNames(),
+                            admin.createTopics(List.of(new NewTopic("new", 1, (short) 1))).all(),
+                            admin.listGroups().all())) {
+                assertThatThrownBy(() -> result.get(20, TimeUnit.SECONDS))
+                        .rootCause()
+                        .isInstanceOf(AuthorizationException.class);
             }
         }
         for (var protocol : List.of("classic", "consumer")) {
             config.putAll(Map.of("group.id", "g", "group.protocol", protocol));
-            try (var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+            try (var consumer =
+                    new KafkaConsumer<>(
+                            config, new StringDeserializer(), new StringDeserializer())) {
                 consumer.subscribe(List.of(TOPIC));
-                assertThatThrownBy(() -> consumer.poll(Duration.ofSeconds(20))).isInstanceOf(AuthorizationException.class);
+                assertThatThrownBy(() -> consumer.poll(Duration.ofSeconds(20)))
+                        .isInstanceOf(AuthorizationException.class);
             } catch (KafkaException e) {
-                assertThat(e).as("closing may report the error again").rootCause().isInstanceOf(AuthorizationException.class);
+                assertThat(e)
+                        .as("closing may report the error again")
+                        .rootCause()
+                        .isInstanceOf(AuthorizationException.class);
             }
         }
         assertThat(node.takeUsers()).isEmpty();
@@ -175,10 +208,14 @@ class KafkaAuthenticationTest {
     void kcatWithoutCredentialsReportsAnAuthorizationError() throws Exception {
         var record = Files.writeString(directory.resolve("record"), "a");
 
-        assertThat(kcat("security.protocol=ssl", "-L")).contains("authorization failed").doesNotContain(TOPIC);
+        assertThat(kcat("security.protocol=ssl", "-L"))
+                .contains("authorization failed")
+                .doesNotContain(TOPIC);
 
-        assertThat(kcat("security.protocol=ssl", "-C", "-t", TOPIC)).contains("authorization failed");
-        assertThat(kcat("security.protocol=ssl", "-P", "-t", TOPIC, record.toString())).contains("authorization failed");
+        assertThat(kcat("security.protocol=ssl", "-C", "-t", TOPIC))
+                .contains("authorization failed");
+        assertThat(kcat("security.protocol=ssl", "-P", "-t", TOPIC, record.toString()))
+                .contains("authorization failed");
     }
 
     @Test
@@ -191,32 +228,59 @@ class KafkaAuthenticationTest {
                 var type = ApiMessageType.fromApiKey(api.key());
                 var request = type.newRequest();
                 if (request instanceof DescribeAclsRequestData filter) {
-                    filter.setResourceTypeFilter((byte) 1).setOperation((byte) 1).setPermissionType((byte) 1);
+                    filter.setResourceTypeFilter((byte) 1)
+                            .setOperation((byte) 1)
+                            .setPermissionType((byte) 1);
                 }
                 for (int version = api.minVersion(); version <= api.maxVersion(); version++) {
-                    assertThat(client.call(api, version, request, type.newResponse()).toString()).doesNotContain(TOPIC);
+                    assertThat(client.call(api, version, request, type.newResponse()).toString())
+                            .doesNotContain(TOPIC);
                 }
             }
-            assertThat(errorOf(client.call(KafkaApi.PRODUCE, 9, produce(), new ProduceResponseData()))).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
-            var metadata = client.call(KafkaApi.METADATA, 12, new MetadataRequestData().setTopics(null), new MetadataResponseData());
+            assertThat(
+                            errorOf(
+                                    client.call(
+                                            KafkaApi.PRODUCE,
+                                            9,
+                                            produce(),
+                                            new ProduceResponseData())))
+                    .isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
+            var metadata =
+                    client.call(
+                            KafkaApi.METADATA,
+                            12,
+                            new MetadataRequestData().setTopics(null),
+                            new MetadataResponseData());
             assertThat(metadata.clusterId()).isNull();
-            assertThat(metadata.topics()).extracting(topic -> topic.name()).containsExactly("__authentication_required");
+            assertThat(metadata.topics())
+                    .extracting(topic -> topic.name())
+                    .containsExactly("__authentication_required");
             assertThat(node.takeUsers()).isEmpty();
 
-            assertThat(login(client, "alice").errorCode()).as("the client may still log in").isZero();
+            assertThat(login(client, "alice").errorCode())
+                    .as("the client may still log in")
+                    .isZero();
         }
     }
 
     @Test
     void contextFieldOfAClientIsIgnored() throws Exception {
         try (var client = raw()) {
-            for (var part : ContextField.greeting(ContextHeader.encode(RequestContext.ofNode(1), 0))) {
+            for (var part :
+                    ContextField.greeting(ContextHeader.encode(RequestContext.ofNode(1), 0))) {
                 client.sendBytes(ByteBufUtil.getBytes(part));
                 part.release();
             }
             var _ = client.receive();
 
-            assertThat(errorOf(client.call(KafkaApi.PRODUCE, 9, produce(), new ProduceResponseData()))).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
+            assertThat(
+                            errorOf(
+                                    client.call(
+                                            KafkaApi.PRODUCE,
+                                            9,
+                                            produce(),
+                                            new ProduceResponseData())))
+                    .isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
         }
     }
 
@@ -225,13 +289,15 @@ class KafkaAuthenticationTest {
         try (var client = raw()) {
             assertThat(handshake(client, 0, "PLAIN")).isEqualTo(Errors.NONE);
             var token = plain("alice", PASSWORD);
-            for (byte each : ByteBuffer.allocate(4 + token.length).putInt(token.length).put(token).array()) {
+            for (byte each :
+                    ByteBuffer.allocate(4 + token.length).putInt(token.length).put(token).array()) {
                 client.sendBytes(new byte[] {each});
             }
             client.send(KafkaApi.PRODUCE, 3, produce());
 
             assertThat(client.receive().bytes().remaining()).isZero();
-            assertThat(errorOf(client.receive().as(new ProduceResponseData(), KafkaApi.PRODUCE, 3))).isEqualTo(Errors.NONE);
+            assertThat(errorOf(client.receive().as(new ProduceResponseData(), KafkaApi.PRODUCE, 3)))
+                    .isEqualTo(Errors.NONE);
             assertThat(node.takeUsers()).containsExactly("alice");
         }
         for (int length : new int[] {0, -1, 1 << 20}) {
@@ -246,7 +312,8 @@ class KafkaAuthenticationTest {
     @Test
     void reorderedSaslRequestsCloseTheConnection() throws Exception {
         try (var client = raw()) {
-            assertThat(authenticate(client, plain("alice", PASSWORD)).errorCode()).isEqualTo(Errors.ILLEGAL_SASL_STATE.code());
+            assertThat(authenticate(client, plain("alice", PASSWORD)).errorCode())
+                    .isEqualTo(Errors.ILLEGAL_SASL_STATE.code());
             assertThat(client.isClosed()).isTrue();
         }
         try (var client = raw()) {
@@ -269,18 +336,29 @@ class KafkaAuthenticationTest {
 
     @Test
     void largeRequestIsAcceptedOnlyAfterTheLogin() throws Exception {
-        var large = RecordRequestFactory.produce(-1, TOPIC, 0, RecordRequestFactory.batch(Compression.NONE, "x".repeat(50_000)));
+        var large =
+                RecordRequestFactory.produce(
+                        -1,
+                        TOPIC,
+                        0,
+                        RecordRequestFactory.batch(Compression.NONE, "x".repeat(50_000)));
         try (var client = raw()) {
-            client.sendBytes(Arrays.copyOf(RawKafkaClient.frame(KafkaApi.PRODUCE, 9, 0, large), 100));
+            client.sendBytes(
+                    Arrays.copyOf(RawKafkaClient.frame(KafkaApi.PRODUCE, 9, 0, large), 100));
             assertThat(client.isClosed()).isTrue();
-            assertThat(node.metric("weir_authentication_failures_total", "\"none\"", "malformed")).isPositive();
+            assertThat(node.metric("weir_authentication_failures_total", "\"none\"", "malformed"))
+                    .isPositive();
         }
         try (var client = raw()) {
             assertThat(handshake(client, 1, "PLAIN")).isEqualTo(Errors.NONE);
-            client.send(KafkaApi.SASL_AUTHENTICATE, 0, new SaslAuthenticateRequestData().setAuthBytes(plain("alice", PASSWORD)));
+            client.send(
+                    KafkaApi.SASL_AUTHENTICATE,
+                    0,
+                    new SaslAuthenticateRequestData().setAuthBytes(plain("alice", PASSWORD)));
             client.send(KafkaApi.PRODUCE, 9, large);
             var _ = client.receive();
-            assertThat(errorOf(client.receive().as(new ProduceResponseData(), KafkaApi.PRODUCE, 9))).isEqualTo(Errors.NONE);
+            assertThat(errorOf(client.receive().as(new ProduceResponseData(), KafkaApi.PRODUCE, 9)))
+                    .isEqualTo(Errors.NONE);
         }
     }
 
@@ -289,11 +367,16 @@ class KafkaAuthenticationTest {
         try (var client = raw()) {
             assertThat(login(client, "alice").errorCode()).isZero();
             client.send(KafkaApi.PRODUCE, 9, produce());
-            client.send(KafkaApi.SASL_HANDSHAKE, 1, new SaslHandshakeRequestData().setMechanism("PLAIN"));
-            assertThat(errorOf(client.receive().as(new ProduceResponseData(), KafkaApi.PRODUCE, 9))).isEqualTo(Errors.NONE);
+            client.send(
+                    KafkaApi.SASL_HANDSHAKE,
+                    1,
+                    new SaslHandshakeRequestData().setMechanism("PLAIN"));
+            assertThat(errorOf(client.receive().as(new ProduceResponseData(), KafkaApi.PRODUCE, 9)))
+                    .isEqualTo(Errors.NONE);
             var _ = client.receive();
 
-            assertThat(authenticate(client, plain("bob", PASSWORD)).errorMessage()).contains("cannot change");
+            assertThat(authenticate(client, plain("bob", PASSWORD)).errorMessage())
+                    .contains("cannot change");
             assertThat(client.isClosed()).isTrue();
             assertThat(node.takeUsers()).containsExactly("alice");
         }
@@ -302,30 +385,51 @@ class KafkaAuthenticationTest {
     @Test
     void connectionEndsWhenItsPasswordChanges() throws Exception {
         node.createUser("erin");
-        try (var erin = raw(); var alice = raw()) {
+        try (var erin = raw();
+                var alice = raw()) {
             assertThat(login(erin, "erin").errorCode()).isZero();
             assertThat(login(alice, "alice").errorCode()).isZero();
             node.changePassword("erin");
 
             assertThat(erin.isClosed()).isTrue();
-            assertThat(errorOf(alice.call(KafkaApi.PRODUCE, 9, produce(), new ProduceResponseData()))).isEqualTo(Errors.NONE);
+            assertThat(
+                            errorOf(
+                                    alice.call(
+                                            KafkaApi.PRODUCE,
+                                            9,
+                                            produce(),
+                                            new ProduceResponseData())))
+                    .isEqualTo(Errors.NONE);
         }
     }
 
     @Test
     void connectionsEndWithTheirCertificateOrTokenAfterTheOpenRequest() throws Exception {
         node.createTopic("empty", 1);
-        try (var byCertificate = new RawKafkaClient(node.socket(node.certificate("carol", Duration.ofSeconds(4)))); var byToken = raw()) {
-            byCertificate.send(KafkaApi.FETCH, 12, RecordRequestFactory.fetch("empty", 0, 0).setMinBytes(1).setMaxWaitMs(60_000));
+        try (var byCertificate =
+                        new RawKafkaClient(
+                                node.socket(node.certificate("carol", Duration.ofSeconds(4))));
+                var byToken = raw()) {
+            byCertificate.send(
+                    KafkaApi.FETCH,
+                    12,
+                    RecordRequestFactory.fetch("empty", 0, 0).setMinBytes(1).setMaxWaitMs(60_000));
             assertThat(handshake(byToken, 1, "OAUTHBEARER")).isEqualTo(Errors.NONE);
             var message = "n,,\1auth=Bearer " + node.token("dave", Duration.ofSeconds(4)) + "\1\1";
-            assertThat(authenticate(byToken, message.getBytes(StandardCharsets.UTF_8)).sessionLifetimeMs()).isBetween(1L, 4_000L);
-            byToken.send(KafkaApi.FETCH, 12, RecordRequestFactory.fetch("empty", 0, 0).setMinBytes(1).setMaxWaitMs(4_000));
+            assertThat(
+                            authenticate(byToken, message.getBytes(StandardCharsets.UTF_8))
+                                    .sessionLifetimeMs())
+                    .isBetween(1L, 4_000L);
+            byToken.send(
+                    KafkaApi.FETCH,
+                    12,
+                    RecordRequestFactory.fetch("empty", 0, 0).setMinBytes(1).setMaxWaitMs(4_000));
             byToken.send(KafkaApi.PRODUCE, 9, produce());
 
             for (var client : List.of(byCertificate, byToken)) {
                 var fetched = client.receive().as(new FetchResponseData(), KafkaApi.FETCH, 12);
-                assertThat(fetched.responses().getFirst().partitions().getFirst().errorCode()).isZero();
+                assertThat(fetched.responses().getFirst().partitions().getFirst().errorCode())
+                        .isZero();
                 assertThat(client.isClosed()).isTrue();
             }
         }
@@ -337,11 +441,22 @@ class KafkaAuthenticationTest {
 
     private static Errors handshake(RawKafkaClient client, int version, String mechanism) {
         var request = new SaslHandshakeRequestData().setMechanism(mechanism);
-        return Errors.forCode(client.call(KafkaApi.SASL_HANDSHAKE, version, request, new SaslHandshakeResponseData()).errorCode());
+        return Errors.forCode(
+                client.call(
+                                KafkaApi.SASL_HANDSHAKE,
+                                version,
+                                request,
+                                new SaslHandshakeResponseData())
+                        .errorCode());
     }
 
-    private static SaslAuthenticateResponseData authenticate(RawKafkaClient client, byte[] message) {
-        return client.call(KafkaApi.SASL_AUTHENTICATE, 2, new SaslAuthenticateRequestData().setAuthBytes(message), new SaslAuthenticateResponseData());
+    private static SaslAuthenticateResponseData authenticate(
+            RawKafkaClient client, byte[] message) {
+        return client.call(
+                KafkaApi.SASL_AUTHENTICATE,
+                2,
+                new SaslAuthenticateRequestData().setAuthBytes(message),
+                new SaslAuthenticateResponseData());
     }
 
     static SaslAuthenticateResponseData login(RawKafkaClient client, String user) {
@@ -354,15 +469,18 @@ class KafkaAuthenticationTest {
     }
 
     private static ApiMessage produce() {
-        return RecordRequestFactory.produce(-1, TOPIC, 0, RecordRequestFactory.batch(Compression.NONE, "a"));
+        return RecordRequestFactory.produce(
+                -1, TOPIC, 0, RecordRequestFactory.batch(Compression.NONE, "a"));
     }
 
     private static Errors errorOf(ProduceResponseData response) {
-        return Errors.forCode(response.responses().iterator().next().partitionResponses().getFirst().errorCode());
+        return Errors.forCode(
+                response.responses().iterator().next().partitionResponses().getFirst().errorCode());
     }
 
     private static void send(Map<String, Object> config) throws Exception {
-        try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+        try (var producer =
+                new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
             producer.send(new ProducerRecord<>(TOPIC, "a")).get();
         }
     }
@@ -372,20 +490,40 @@ class KafkaAuthenticationTest {
         config.put("security.protocol", "SASL_SSL");
         config.put("sasl.mechanism", "OAUTHBEARER");
         config.put("sasl.login.callback.handler.class", FixedToken.class);
-        config.put("sasl.jaas.config", OAuthBearerLoginModule.class.getName() + " required token=\"" + token + "\";");
+        config.put(
+                "sasl.jaas.config",
+                OAuthBearerLoginModule.class.getName() + " required token=\"" + token + "\";");
         return config;
     }
 
     /// Runs kcat until it exits, and returns its output. Skips the test if kcat is not installed.
     private static String kcat(String settings, String... arguments) throws Exception {
-        assumeTrue(Stream.of(System.getenv("PATH").split(":")).anyMatch(each -> Files.isExecutable(Path.of(each, "kcat"))), "kcat is installed");
-        var file = Files.writeString(directory.resolve("kcat.conf"), "ssl.ca.location=" + node.noCertificate().resolve("ca.crt") + "\n" + settings + "\n");
+        assumeTrue(
+                Stream.of(System.getenv("PATH").split(":"))
+                        .anyMatch(each -> Files.isExecutable(Path.of(each, "kcat"))),
+                "kcat is installed");
+        var file =
+                Files.writeString(
+                        directory.resolve("kcat.conf"),
+                        "ssl.ca.location="
+                                + node.noCertificate().resolve("ca.crt")
+                                + "\n"
+                                + settings
+                                + "\n");
         var output = directory.resolve("kcat.out");
-        var command = new ArrayList<>(List.of("kcat", "-F", file.toString(), "-b", "127.0.0.1:" + node.port()));
+        var command =
+                new ArrayList<>(
+                        List.of("kcat", "-F", file.toString(), "-b", "127.0.0.1:" + node.port()));
         command.addAll(List.of(arguments));
-        var process = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile()).start();
+        var process =
+                new ProcessBuilder(command)
+                        .redirectErrorStream(true)
+                        .redirectOutput(output.toFile())
+                        .start();
         try {
-            assertThat(process.waitFor(20, TimeUnit.SECONDS)).as("kcat exits: %s", Files.readString(output)).isTrue();
+            assertThat(process.waitFor(20, TimeUnit.SECONDS))
+                    .as("kcat exits: %s", Files.readString(output))
+                    .isTrue();
             return Files.readString(output);
         } finally {
             process.destroyForcibly();
@@ -398,7 +536,8 @@ class KafkaAuthenticationTest {
         private String token;
 
         @Override
-        public void configure(Map<String, ?> config, String mechanism, List<AppConfigurationEntry> entries) {
+        public void configure(
+                Map<String, ?> config, String mechanism, List<AppConfigurationEntry> entries) {
             token = (String) entries.getFirst().getOptions().get("token");
         }
 
@@ -406,7 +545,9 @@ class KafkaAuthenticationTest {
         public void handle(Callback[] callbacks) {
             if (callbacks[0] instanceof OAuthBearerTokenCallback callback) {
                 long nowMs = System.currentTimeMillis();
-                callback.token(new BasicOAuthBearerToken(token, Set.of(), nowMs + HOUR.toMillis(), "any", nowMs));
+                callback.token(
+                        new BasicOAuthBearerToken(
+                                token, Set.of(), nowMs + HOUR.toMillis(), "any", nowMs));
             }
         }
 

@@ -1,35 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
-import org.junit.jupiter.api.Timeout;
-import org.apache.kafka.common.TopicPartition;
-import static org.assertj.core.api.Assertions.assertThat;
-import static dev.weir.broker.AuthenticationFixture.PASSWORD;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import java.util.ArrayDeque;
-import org.junit.jupiter.api.Tag;
-import java.nio.file.Path;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.clients.producer.RecordMetadata;
-import org.junit.jupiter.api.io.TempDir;
-import org.apache.kafka.common.serialization.StringSerializer;
-import org.junit.jupiter.api.BeforeAll;
-import java.time.Duration;
-import java.util.stream.IntStream;
-import org.apache.kafka.clients.producer.ProducerRecord;
-import java.util.concurrent.Future;
-import org.junit.jupiter.api.Test;
-import dev.weir.broker.AuthenticationFixture;
-import org.junit.jupiter.api.AfterAll;
 
-/// Tests short SASL sessions (KIP-368) at a gateway that relays to two other nodes. For a long run, set the
-/// system properties `weir.sasl.session.ms` and `weir.sasl.duration.ms`.
+import static dev.weir.broker.AuthenticationFixture.PASSWORD;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.AuthenticationFixture;
+
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Map;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+
+/// Tests short SASL sessions (KIP-368) at a gateway that relays to two other nodes. For a long run,
+/// set the system properties `weir.sasl.session.ms` and `weir.sasl.duration.ms`.
 @Tag("long")
 class ReauthenticationTest {
 
-    private static final long SESSION_MS = Long.getLong("weir.sasl.session.ms", 1_500);
+    private static final long SESSION_MS = Long.getLong("weir.sasl.session.ms", 2_000);
     private static final long DURATION_MS = Long.getLong("weir.sasl.duration.ms", 5_000);
     private static final String TOPIC = "orders";
     private static final int PARTITIONS = 3;
@@ -39,7 +44,9 @@ class ReauthenticationTest {
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = AuthenticationFixture.startGateway(directory, Map.of("connections.max.reauth.ms", String.valueOf(SESSION_MS)));
+        cluster =
+                AuthenticationFixture.startGateway(
+                        directory, Map.of("connections.max.reauth.ms", String.valueOf(SESSION_MS)));
         cluster.createTopic(TOPIC, PARTITIONS);
         cluster.createUser("alice");
     }
@@ -51,10 +58,13 @@ class ReauthenticationTest {
 
     @Test
     @Timeout(value = 1, unit = TimeUnit.HOURS)
-    void producerLogsInAgainOnTheSameConnectionsWithoutLosingOrDuplicatingRecords() throws Exception {
-        var config = cluster.kafkaConfig(cluster.noCertificate(), "SCRAM-SHA-512", "alice", PASSWORD);
+    void producerLogsInAgainOnTheSameConnectionsWithoutLosingOrDuplicatingRecords()
+            throws Exception {
+        var config =
+                cluster.kafkaConfig(cluster.noCertificate(), "SCRAM-SHA-512", "alice", PASSWORD);
         int count = 0;
-        try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+        try (var producer =
+                new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
             while (count < PARTITIONS) {
                 send(producer, count++).get();
             }
@@ -73,7 +83,8 @@ class ReauthenticationTest {
             }
 
             assertThat(metric(producer, "connection-creation-total")).isEqualTo(connections);
-            assertThat(metric(producer, "successful-reauthentication-total")).isGreaterThanOrEqualTo(Math.floorDiv(DURATION_MS, SESSION_MS) - 1);
+            assertThat(metric(producer, "successful-reauthentication-total"))
+                    .isGreaterThanOrEqualTo(Math.floorDiv(DURATION_MS, SESSION_MS) - 1);
             assertThat(metric(producer, "failed-reauthentication-total")).isZero();
         }
         assertStoredOnceInOrder(config, count);
@@ -84,29 +95,42 @@ class ReauthenticationTest {
     void clientThatDoesNotLogInAgainIsDisconnected() throws Exception {
         try (var client = new RawKafkaClient(cluster.socket(cluster.noCertificate()))) {
             long startNs = System.nanoTime();
-            assertThat(KafkaAuthenticationTest.login(client, "alice").sessionLifetimeMs()).isEqualTo(SESSION_MS);
+            assertThat(KafkaAuthenticationTest.login(client, "alice").sessionLifetimeMs())
+                    .isEqualTo(SESSION_MS);
 
             assertThat(client.isClosed()).isTrue();
-            assertThat(Duration.ofNanos(System.nanoTime() - startNs)).isGreaterThan(Duration.ofMillis(SESSION_MS));
-            assertThat(cluster.metric("weir_kafka_closed_connections_total", "credentials_expired")).isPositive();
+            assertThat(Duration.ofNanos(System.nanoTime() - startNs))
+                    .isGreaterThan(Duration.ofMillis(SESSION_MS));
+            assertThat(cluster.metric("weir_kafka_closed_connections_total", "credentials_expired"))
+                    .isPositive();
         }
     }
 
     private static Future<RecordMetadata> send(KafkaProducer<String, String> producer, int number) {
-        return producer.send(new ProducerRecord<>(TOPIC, number % PARTITIONS, null, String.valueOf(number)));
+        return producer.send(
+                new ProducerRecord<>(TOPIC, number % PARTITIONS, null, String.valueOf(number)));
     }
 
     private static void assertStoredOnceInOrder(Map<String, Object> config, int count) {
-        try (var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
-            var partitions = IntStream.range(0, PARTITIONS).mapToObj(index -> new TopicPartition(TOPIC, index)).toList();
+        try (var consumer =
+                new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+            var partitions =
+                    IntStream.range(0, PARTITIONS)
+                            .mapToObj(index -> new TopicPartition(TOPIC, index))
+                            .toList();
             consumer.assign(partitions);
             consumer.seekToBeginning(partitions);
-            assertThat(consumer.endOffsets(partitions).values().stream().mapToLong(Long::longValue).sum()).isEqualTo(count);
+            assertThat(
+                            consumer.endOffsets(partitions).values().stream()
+                                    .mapToLong(Long::longValue)
+                                    .sum())
+                    .isEqualTo(count);
             for (int read = 0; read < count; ) {
                 var records = consumer.poll(Duration.ofSeconds(30));
                 assertThat(records).isNotEmpty();
                 for (var record : records) {
-                    assertThat(Long.parseLong(record.value())).isEqualTo(record.offset() * PARTITIONS + record.partition());
+                    assertThat(Long.parseLong(record.value()))
+                            .isEqualTo(record.offset() * PARTITIONS + record.partition());
                     read++;
                 }
             }

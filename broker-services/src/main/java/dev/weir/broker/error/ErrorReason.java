@@ -317,7 +317,10 @@ public enum ErrorReason {
             "The controller or a group coordinator failed or stopped responding while it processed"
                     + " a change. The change may or may not have been applied.",
             "Check the current state of the topic, configuration or group before retrying."),
-    UNAUTHENTICATED(Retry.NO, "The call has no credentials, or its certificate, password or token was refused. The message gives the cause.",
+    UNAUTHENTICATED(
+            Retry.NO,
+            "The call has no credentials, or its certificate, password or token was refused. The"
+                + " message gives the cause.",
             "Set `WEIR_PROFILE`, or send valid credentials. See `docs/guides/authentication.md`."),
     CREDENTIALS_EXPIRED(
             Retry.YES,

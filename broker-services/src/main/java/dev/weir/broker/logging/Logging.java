@@ -29,6 +29,7 @@ import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.ValueLayout;
 import java.nio.file.NoSuchFileException;
+import java.util.List;
 import java.util.Map;
 
 /// Configures the process's log output. It must be called once at startup, before anything logs.
@@ -54,6 +55,15 @@ public final class Logging {
                     Level.WARN,
                     "org.apache.ratis.thirdparty",
                     Level.ERROR);
+
+    /// At DEBUG these print HTTP/2 frames, which contain passwords and tokens, so they never go
+    /// below INFO.
+    private static final List<String> FRAME_LOGGERS =
+            List.of(
+                    "io.grpc.netty.NettyServerHandler",
+                    "io.grpc.netty.NettyClientHandler",
+                    "org.apache.ratis.thirdparty.io.grpc.netty.NettyServerHandler",
+                    "org.apache.ratis.thirdparty.io.grpc.netty.NettyClientHandler");
 
     private static volatile @Nullable AsyncLogAppender queue;
 
@@ -181,6 +191,11 @@ public final class Logging {
         }
         levels.forEach(
                 (name, configured) -> context.getLogger(name).setLevel(toLogback(configured)));
+        for (var name : FRAME_LOGGERS) {
+            if (context.getLogger(name).isDebugEnabled()) {
+                context.getLogger(name).setLevel(Level.INFO);
+            }
+        }
         prepareJul();
         JulToSlf4j.install();
     }

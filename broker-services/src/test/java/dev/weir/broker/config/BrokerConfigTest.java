@@ -228,6 +228,26 @@ class BrokerConfigTest {
     }
 
     @Test
+    void tokensNeedIssuerAudienceAndATrustworthyKeyAddress() throws IOException {
+        var secure = MINIMAL + "tls.dir=/tls\n";
+        var url = "sasl.oauthbearer.jwks.endpoint.url=https://login.example/keys\n";
+        var issuer = "sasl.oauthbearer.expected.issuer=https://login.example\n";
+        var audience = "sasl.oauthbearer.expected.audience=weir,other\n";
+
+        assertRejected(secure + url + issuer)
+                .contains("without sasl.oauthbearer.expected.audience");
+        assertRejected(secure + url + audience)
+                .contains("without sasl.oauthbearer.expected.issuer");
+        assertRejected(MINIMAL + url + issuer + audience).contains("without tls.dir");
+        assertRejected(secure + url.replace("https", "http") + issuer + audience)
+                .contains("on loopback");
+
+        Files.writeString(file, secure + url + issuer + audience);
+        assertThat(BrokerConfig.load(file).get(BrokerConfigKey.OAUTH_AUDIENCE))
+                .containsExactly("weir", "other");
+    }
+
+    @Test
     void insecureListenersOpensOnlyTheNamedListeners() throws IOException {
         var exposed = MINIMAL + "listen.address=10.0.0.1:9400\nmetrics.address=10.0.0.1:9404\n";
 

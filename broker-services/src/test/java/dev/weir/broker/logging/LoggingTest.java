@@ -69,6 +69,17 @@ class LoggingTest {
     }
 
     @Test
+    void http2FramesAreNotLoggedAtAnyLevel() {
+        Logging.start(
+                LoggingLevel.DEBUG, Map.of("io.grpc", LoggingLevel.DEBUG), LoggingFormat.TEXT, out);
+
+        LoggerFactory.getLogger("io.grpc.netty.NettyServerHandler").debug("authorization: secret");
+        LoggerFactory.getLogger("io.grpc.Other").debug("harmless");
+
+        assertThat(text()).contains("harmless").doesNotContain("secret");
+    }
+
+    @Test
     void rateLimitsRepeatedWarnings() {
         var nowNs = new AtomicLong();
         var repeats = new LogRateLimiter(nowNs::get);

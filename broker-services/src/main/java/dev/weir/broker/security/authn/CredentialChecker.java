@@ -29,7 +29,7 @@ final class CredentialChecker implements AutoCloseable {
     private final ScheduledThreadPoolExecutor pool =
             new ScheduledThreadPoolExecutor(
                     THREADS,
-                    new NamedThreadFactory("weir-login"),
+                    new NamedThreadFactory("login"),
                     new ThreadPoolExecutor.DiscardPolicy());
     private final LoginQueue queue = new LoginQueue(this::schedule, StreamTimer::nowMs);
     private final Set<Watch> passwordWatches = ConcurrentHashMap.newKeySet();

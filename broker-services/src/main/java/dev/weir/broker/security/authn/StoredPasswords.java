@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security.authn;
 
-import dev.weir.metadata.security.ScramVerifier;
-import java.util.Arrays;
-import java.math.BigInteger;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.authn.LoginResult.Login;
 import dev.weir.broker.security.authn.LoginResult.Rejected;
+import dev.weir.metadata.security.ScramVerifier;
 
 import org.apache.kafka.common.security.scram.ScramCredential;
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 import org.jspecify.annotations.Nullable;
 
+import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.security.InvalidKeyException;
 import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
@@ -139,7 +139,11 @@ final class StoredPasswords {
                             ? textSalt(random)
                             : Arrays.copyOf(random, Math.min(random.length, model.salt().length));
             var key = new byte[random.length];
-            return new ScramCredential(salt, key, key, model == null ? ScramVerifier.MIN_ITERATIONS : model.iterations());
+            return new ScramCredential(
+                    salt,
+                    key,
+                    key,
+                    model == null ? ScramVerifier.MIN_ITERATIONS : model.iterations());
         } catch (InvalidKeyException e) {
             throw new IllegalStateException(e);
         }
@@ -147,11 +151,13 @@ final class StoredPasswords {
 
     /// Returns a salt with the distribution of those that Weir and Kafka's tools generate.
     private static byte[] textSalt(byte[] random) {
-        var number = new BigInteger(1, random).shiftRight(random.length * Byte.SIZE - TEXT_SALT_BITS);
+        var number =
+                new BigInteger(1, random).shiftRight(random.length * Byte.SIZE - TEXT_SALT_BITS);
         return number.toString(Character.MAX_RADIX).getBytes(StandardCharsets.UTF_8);
     }
 
     private static boolean isText(byte[] salt) {
-        return IntStream.range(0, salt.length).allMatch(i -> Character.digit(salt[i], Character.MAX_RADIX) >= 0);
+        return IntStream.range(0, salt.length)
+                .allMatch(i -> Character.digit(salt[i], Character.MAX_RADIX) >= 0);
     }
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security.authn;
 
-import dev.weir.metadata.security.SecurityValidator;
 import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JOSEObjectType;
 import com.nimbusds.jose.JWSAlgorithm;
@@ -21,6 +20,7 @@ import com.nimbusds.jwt.proc.ExpiredJWTException;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.authn.LoginResult.Login;
 import dev.weir.broker.security.authn.LoginResult.Rejected;
+import dev.weir.metadata.security.SecurityValidator;
 
 import java.text.ParseException;
 import java.util.HashSet;

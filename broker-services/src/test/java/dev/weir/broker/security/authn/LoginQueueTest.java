@@ -1,36 +1,48 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security.authn;
+
 import static org.assertj.core.api.Assertions.assertThat;
-import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Test;
-import dev.weir.broker.security.authn.LoginResult.Login;
-import java.util.Comparator;
+
 import dev.weir.broker.security.Principal;
-import java.util.stream.IntStream;
-import java.util.PriorityQueue;
+import dev.weir.broker.security.authn.LoginResult.Login;
 import dev.weir.broker.security.authn.LoginResult.Rejected;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.Comparator;
+import java.util.PriorityQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 
 /// Tests the order of logins and the back-off, on a simulated clock.
 class LoginQueueTest {
 
-    private static final LoginResult ACCEPTED = new Login(new Principal.User("alice"), Mechanism.PLAIN, Login.NEVER, null);
+    private static final LoginResult ACCEPTED =
+            new Login(new Principal.User("alice"), Mechanism.PLAIN, Login.NEVER, null);
     private static final LoginResult REFUSED = new Rejected(LoginFailure.INVALID_PASSWORD);
 
     private record Task(long dueMs, long order, Runnable work) {}
 
-    private final PriorityQueue<Task> tasks = new PriorityQueue<>(Comparator.comparingLong(Task::dueMs).thenComparingLong(Task::order));
+    private final PriorityQueue<Task> tasks =
+            new PriorityQueue<>(
+                    Comparator.comparingLong(Task::dueMs).thenComparingLong(Task::order));
     private long nowMs;
     private long order;
-    private final LoginQueue queue = new LoginQueue((work, delayMs) -> tasks.add(new Task(nowMs + delayMs, order++, work)), () -> nowMs);
+    private final LoginQueue queue =
+            new LoginQueue(
+                    (work, delayMs) -> tasks.add(new Task(nowMs + delayMs, order++, work)),
+                    () -> nowMs);
 
     @Test
     void addressThatKeepsFailingIsSlowedDownBeforeItsChecksRun() {
-        var guesses = IntStream.range(0, 50).mapToObj(i -> checkedAt("a", "user-" + i, REFUSED)).toList();
+        var guesses =
+                IntStream.range(0, 50).mapToObj(i -> checkedAt("a", "user-" + i, REFUSED)).toList();
         var neighbor = checkedAt("b", "alice", ACCEPTED);
         runAll();
 
         assertThat(guesses.get(LoginQueue.FREE_FAILURES)).isCompletedWithValue(0L);
-        assertThat(guesses.get(49).join() - guesses.get(48).join()).isEqualTo(LoginQueue.MAX_PAUSE_MS);
+        assertThat(guesses.get(49).join() - guesses.get(48).join())
+                .isEqualTo(LoginQueue.MAX_PAUSE_MS);
         assertThat(neighbor).isCompletedWithValue(0L);
     }
 
@@ -62,9 +74,11 @@ class LoginQueueTest {
 
     @Test
     void fullAddressIsRefusedWhileOthersAreServed() {
-        IntStream.range(0, LoginQueue.MAX_WAITING_PER_ADDRESS).forEach(_ -> queue.submit("a", "x", () -> ACCEPTED).isDone());
+        IntStream.range(0, LoginQueue.MAX_WAITING_PER_ADDRESS)
+                .forEach(_ -> queue.submit("a", "x", () -> ACCEPTED).isDone());
 
-        assertThat(queue.submit("a", "x", () -> ACCEPTED)).isCompletedWithValue(new Rejected(LoginFailure.OVERLOADED));
+        assertThat(queue.submit("a", "x", () -> ACCEPTED))
+                .isCompletedWithValue(new Rejected(LoginFailure.OVERLOADED));
         var other = queue.submit("b", "x", () -> ACCEPTED);
         runAll();
         assertThat(other).isCompletedWithValue(ACCEPTED);
@@ -72,7 +86,13 @@ class LoginQueueTest {
 
     @Test
     void checkThatThrowsIsARefusalAndTheNextOneRuns() {
-        var broken = queue.submit("a", "x", () -> { throw new StackOverflowError(); });
+        var broken =
+                queue.submit(
+                        "a",
+                        "x",
+                        () -> {
+                            throw new StackOverflowError();
+                        });
         var next = queue.submit("a", "x", () -> ACCEPTED);
         runAll();
 

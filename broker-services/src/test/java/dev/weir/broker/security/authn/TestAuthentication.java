@@ -1,24 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security.authn;
-import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.security.AuditEvent;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ConcurrentHashMap;
+import dev.weir.broker.security.Authenticator;
+import dev.weir.broker.security.authn.LoginResult.Login;
+import dev.weir.broker.security.authn.LoginResult.Rejected;
+import dev.weir.broker.security.authn.SaslExchange.Step;
+
 import org.apache.kafka.common.security.scram.ScramCredential;
 import org.jspecify.annotations.Nullable;
-import dev.weir.broker.security.authn.SaslExchange.Step;
-import dev.weir.broker.security.authn.LoginResult.Login;
-import java.util.concurrent.TimeUnit;
-import java.util.List;
-import java.nio.charset.StandardCharsets;
-import java.net.InetSocketAddress;
-import dev.weir.broker.metrics.NodeMetrics;
+
 import java.net.InetAddress;
-import dev.weir.broker.security.authn.LoginResult.Rejected;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
 import java.util.UUID;
-import dev.weir.broker.security.Authenticator;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 
 /// An [AuthenticationService] whose users are in a map instead of the metadata.
 final class TestAuthentication implements StoredPasswords.Source, AutoCloseable {
@@ -33,14 +35,21 @@ final class TestAuthentication implements StoredPasswords.Source, AutoCloseable 
     private final Map<String, Map<Mechanism, ScramCredential>> users = new ConcurrentHashMap<>();
 
     TestAuthentication(@Nullable TokenSettings tokens, long failureDelayMs) {
-        checker = new CredentialChecker(new StoredPasswords(this, CLUSTER_ID), tokens, new LoginRecorder(audit::add, METRICS), failureDelayMs);
+        checker =
+                new CredentialChecker(
+                        new StoredPasswords(this, CLUSTER_ID),
+                        tokens,
+                        new LoginRecorder(audit::add, METRICS),
+                        failureDelayMs);
         // Anonymous clients are allowed, to show that invalid credentials do not fall back to them.
         service = new AuthenticationService(Authenticator.NONE, checker, true, 0);
     }
 
     void setPassword(String user, String password, Mechanism mechanism) {
         users.computeIfAbsent(user, _ -> new ConcurrentHashMap<>())
-                .put(mechanism, StoredPasswords.formatter(mechanism).generateCredential(password, 4_100));
+                .put(
+                        mechanism,
+                        StoredPasswords.formatter(mechanism).generateCredential(password, 4_100));
         checker.onPasswordsChanged();
     }
 
@@ -54,7 +63,12 @@ final class TestAuthentication implements StoredPasswords.Source, AutoCloseable 
     }
 
     ConnectionAuthenticator connect(boolean isEncrypted) {
-        return service.connect(new ClientInfo("test", new InetSocketAddress(InetAddress.getLoopbackAddress(), 1), null, isEncrypted));
+        return service.connect(
+                new ClientInfo(
+                        "test",
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 1),
+                        null,
+                        isEncrypted));
     }
 
     /// Returns the user of a login, or the cause of a refusal.
@@ -70,12 +84,15 @@ final class TestAuthentication implements StoredPasswords.Source, AutoCloseable 
     }
 
     static Step send(SaslExchange exchange, String message) {
-        return exchange.evaluate(message.getBytes(StandardCharsets.UTF_8)).orTimeout(20, TimeUnit.SECONDS).join();
+        return exchange.evaluate(message.getBytes(StandardCharsets.UTF_8))
+                .orTimeout(20, TimeUnit.SECONDS)
+                .join();
     }
 
     static String outcome(Step step) {
         return switch (step) {
-            case Step.Challenge challenge -> new String(challenge.message(), StandardCharsets.UTF_8);
+            case Step.Challenge challenge ->
+                    new String(challenge.message(), StandardCharsets.UTF_8);
             case Step.Finished finished -> outcome(finished.result());
         };
     }

@@ -1,42 +1,48 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security.authn;
-import com.nimbusds.jose.util.Base64URL;
-import com.sun.net.httpserver.HttpServer;
-import static dev.weir.broker.security.authn.TestAuthentication.send;
+
 import static dev.weir.broker.security.authn.TestAuthentication.outcome;
+import static dev.weir.broker.security.authn.TestAuthentication.send;
+
 import static org.assertj.core.api.Assertions.assertThat;
+
 import com.nimbusds.jose.JOSEException;
-import com.nimbusds.jose.JWSAlgorithm;
-import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
-import com.nimbusds.jose.crypto.MACSigner;
-import com.nimbusds.jose.jwk.ECKey;
-import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jose.JOSEObjectType;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.AfterEach;
-import java.util.Date;
-import java.time.Instant;
-import com.nimbusds.jwt.SignedJWT;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSHeader;
 import com.nimbusds.jose.crypto.ECDSASigner;
-import org.junit.jupiter.api.BeforeEach;
+import com.nimbusds.jose.crypto.MACSigner;
+import com.nimbusds.jose.crypto.RSASSASigner;
+import com.nimbusds.jose.jwk.Curve;
+import com.nimbusds.jose.jwk.ECKey;
+import com.nimbusds.jose.jwk.JWK;
+import com.nimbusds.jose.jwk.JWKSet;
+import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
+import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
+import com.nimbusds.jose.util.Base64URL;
+import com.nimbusds.jwt.JWTClaimsSet;
+import com.nimbusds.jwt.PlainJWT;
+import com.nimbusds.jwt.SignedJWT;
+import com.sun.net.httpserver.HttpServer;
+
 import dev.weir.broker.security.authn.LoginResult.Login;
 import dev.weir.broker.security.authn.SaslExchange.Step;
-import com.nimbusds.jose.JWSHeader;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
-import java.util.List;
-import com.nimbusds.jwt.PlainJWT;
+import org.junit.jupiter.api.Test;
+
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.util.concurrent.atomic.AtomicInteger;
-import com.nimbusds.jose.jwk.JWK;
-import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
 import java.time.Duration;
-import java.net.InetSocketAddress;
-import com.nimbusds.jose.jwk.Curve;
-import com.nimbusds.jose.crypto.RSASSASigner;
+import java.time.Instant;
+import java.util.Date;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
-import com.nimbusds.jose.jwk.JWKSet;
-import java.net.InetAddress;
 
 /// Tests Bearer and OAUTHBEARER against an issuer that serves its keys over HTTP.
 class TokenLoginTest {
@@ -60,7 +66,11 @@ class TokenLoginTest {
                     fetches.incrementAndGet();
                     try (exchange) {
                         exchange.sendResponseHeaders(published.isEmpty() ? 503 : 200, 0);
-                        exchange.getResponseBody().write(new JWKSet(published).toString().getBytes(StandardCharsets.UTF_8));
+                        exchange.getResponseBody()
+                                .write(
+                                        new JWKSet(published)
+                                                .toString()
+                                                .getBytes(StandardCharsets.UTF_8));
                     }
                 });
         issuer.start();
@@ -77,8 +87,15 @@ class TokenLoginTest {
     void validTokensShareOneFetchOfTheKeys() throws Exception {
         assertThat(fetches).hasValue(0);
         assertThat(bearer(sign(key, claims()))).isEqualTo("alice");
-        assertThat(bearer(sign(key, claims().subject("Böqüárd,=").audience(List.of("other", "weir"))))).isEqualTo("Böqüárd,=");
-        assertThat(bearer(sign(key, claims().claim("groups", "g".repeat(11_000))))).isEqualTo("alice");
+        assertThat(
+                        bearer(
+                                sign(
+                                        key,
+                                        claims().subject("Böqüárd,=")
+                                                .audience(List.of("other", "weir")))))
+                .isEqualTo("Böqüárd,=");
+        assertThat(bearer(sign(key, claims().claim("groups", "g".repeat(11_000)))))
+                .isEqualTo("alice");
         assertThat(fetches).hasValue(1);
     }
 
@@ -89,38 +106,59 @@ class TokenLoginTest {
         assertThat(bearer(sign(key, claims().audience("other")))).isEqualTo("TOKEN_AUDIENCE");
         assertThat(bearer(sign(key, claims().audience(List.of())))).isEqualTo("TOKEN_AUDIENCE");
         assertThat(bearer(sign(key, claims().expirationTime(in(-60))))).isEqualTo("TOKEN_EXPIRED");
-        assertThat(bearer(sign(key, claims().expirationTime(in(-5))))).as("within the clock skew").isEqualTo("alice");
-        for (var claims : List.of(claims().expirationTime(null), claims().notBeforeTime(in(60)), claims().subject(null),
-                claims().subject("ANONYMOUS"), claims().subject("a\nb"))) {
+        assertThat(bearer(sign(key, claims().expirationTime(in(-5)))))
+                .as("within the clock skew")
+                .isEqualTo("alice");
+        for (var claims :
+                List.of(
+                        claims().expirationTime(null),
+                        claims().notBeforeTime(in(60)),
+                        claims().subject(null),
+                        claims().subject("ANONYMOUS"),
+                        claims().subject("a\nb"))) {
             assertThat(bearer(sign(key, claims))).isEqualTo("TOKEN_CLAIMS");
         }
     }
 
     @Test
     void unsignedSymmetricAndMalformedTokensAreRefusedWithoutFetchingKeys() throws Exception {
-        var symmetric = new SignedJWT(new JWSHeader.Builder(JWSAlgorithm.HS256).keyID("1").build(), claims().build());
+        var symmetric =
+                new SignedJWT(
+                        new JWSHeader.Builder(JWSAlgorithm.HS256).keyID("1").build(),
+                        claims().build());
         symmetric.sign(new MACSigner(key.toPublicKey().getEncoded()));
 
         assertThat(bearer(new PlainJWT(claims().build()).serialize())).isEqualTo("TOKEN_ALGORITHM");
         assertThat(bearer(symmetric.serialize())).isEqualTo("TOKEN_ALGORITHM");
-        assertThat(bearer(sign(key, claims().claim("groups", "g".repeat(13_000))))).isEqualTo("MALFORMED");
+        assertThat(bearer(sign(key, claims().claim("groups", "g".repeat(13_000)))))
+                .isEqualTo("MALFORMED");
         assertThat(bearer("a.b.c")).isEqualTo("MALFORMED");
-        assertThat(bearer(Base64URL.encode("{\"a\":" + "[".repeat(10_000)) + ".e30.AA")).isEqualTo("MALFORMED");
+        assertThat(bearer(Base64URL.encode("{\"a\":" + "[".repeat(10_000)) + ".e30.AA"))
+                .isEqualTo("MALFORMED");
         assertThat(fetches).hasValue(0);
     }
 
     @Test
     void forgedTokensAreRefusedAndShareFetches() throws Exception {
         var forged = newKey("1");
-        var ownKey = new SignedJWT(new JWSHeader.Builder(JWSAlgorithm.ES256).jwk(forged.toPublicJWK()).build(), claims().build());
+        var ownKey =
+                new SignedJWT(
+                        new JWSHeader.Builder(JWSAlgorithm.ES256).jwk(forged.toPublicJWK()).build(),
+                        claims().build());
         ownKey.sign(new ECDSASigner(forged));
-        var tokens = List.of(ownKey.serialize(), sign(forged, claims()), sign(newKey("2"), claims()));
+        var tokens =
+                List.of(ownKey.serialize(), sign(forged, claims()), sign(newKey("2"), claims()));
         long startNs = System.nanoTime();
 
-        var results = IntStream.range(0, 9).mapToObj(i -> node.connect().authenticateToken(tokens.get(i % 3))).toList();
+        var results =
+                IntStream.range(0, 9)
+                        .mapToObj(i -> node.connect().authenticateToken(tokens.get(i % 3)))
+                        .toList();
 
         assertThat(results).map(result -> outcome(result)).containsOnly("TOKEN_SIGNATURE");
-        assertThat(fetches.get()).isLessThanOrEqualTo(1 + (int) Duration.ofNanos(System.nanoTime() - startNs).toSeconds());
+        assertThat(fetches.get())
+                .isLessThanOrEqualTo(
+                        1 + (int) Duration.ofNanos(System.nanoTime() - startNs).toSeconds());
     }
 
     @Test
@@ -164,7 +202,12 @@ class TokenLoginTest {
         published = List.of(rsa);
         node.close();
         node = newNode(3_600_000, "client_id");
-        var token = new SignedJWT(new JWSHeader.Builder(JWSAlgorithm.RS256).type(new JOSEObjectType("at+jwt")).build(), claims().claim("client_id", "billing").build());
+        var token =
+                new SignedJWT(
+                        new JWSHeader.Builder(JWSAlgorithm.RS256)
+                                .type(new JOSEObjectType("at+jwt"))
+                                .build(),
+                        claims().claim("client_id", "billing").build());
         token.sign(new RSASSASigner(rsa));
 
         assertThat(bearer(token.serialize())).isEqualTo("billing");
@@ -179,10 +222,12 @@ class TokenLoginTest {
         assertThat(oauthBearer("n,a=admin," + auth + "\1")).isEqualTo("AUTHORIZATION_ID");
         assertThat(oauthBearer("n,," + auth)).isEqualTo("MALFORMED");
         assertThat(oauthBearer("n,," + auth + "a=b\1".repeat(4_000) + "\1")).isEqualTo("MALFORMED");
-        assertThat(oauthBearer("n,a=" + "a".repeat(15_000) + "," + auth + "\1")).isEqualTo("MALFORMED");
+        assertThat(oauthBearer("n,a=" + "a".repeat(15_000) + "," + auth + "\1"))
+                .isEqualTo("MALFORMED");
     }
 
-    /// After an error challenge, sends a valid token instead of the acknowledgement, which must not help.
+    /// After an error challenge, sends a valid token instead of the acknowledgement, which must not
+    /// help.
     private String oauthBearer(String message) throws Exception {
         var exchange = node.connect().startSasl(Mechanism.OAUTHBEARER, null);
         var step = send(exchange, message);
@@ -196,7 +241,8 @@ class TokenLoginTest {
 
     private TestAuthentication newNode(long refreshMs, String userClaim) {
         var url = URI.create("http://127.0.0.1:" + issuer.getAddress().getPort() + "/keys");
-        return new TestAuthentication(new TokenSettings(url, refreshMs, ISSUER, List.of("weir"), userClaim, 30), 0);
+        return new TestAuthentication(
+                new TokenSettings(url, refreshMs, ISSUER, List.of("weir"), userClaim, 30), 0);
     }
 
     private String bearer(String token) {
@@ -208,7 +254,11 @@ class TokenLoginTest {
     }
 
     private static JWTClaimsSet.Builder claims() {
-        return new JWTClaimsSet.Builder().issuer(ISSUER).audience("weir").subject("alice").expirationTime(in(600));
+        return new JWTClaimsSet.Builder()
+                .issuer(ISSUER)
+                .audience("weir")
+                .subject("alice")
+                .expirationTime(in(600));
     }
 
     private static Date in(int seconds) {
@@ -216,7 +266,10 @@ class TokenLoginTest {
     }
 
     private static String sign(ECKey signer, JWTClaimsSet.Builder claims) throws JOSEException {
-        var token = new SignedJWT(new JWSHeader.Builder(JWSAlgorithm.ES256).keyID(signer.getKeyID()).build(), claims.build());
+        var token =
+                new SignedJWT(
+                        new JWSHeader.Builder(JWSAlgorithm.ES256).keyID(signer.getKeyID()).build(),
+                        claims.build());
         token.sign(new ECDSASigner(signer));
         return token.serialize();
     }
