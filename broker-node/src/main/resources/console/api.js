@@ -239,7 +239,10 @@ export function useCall(method, request = {}, intervalMs = 5000) {
         if (!isUnmounted && ownController === controller) setState({ key, data, atMs: Date.now() });
       } catch (error) {
         if (isUnmounted || ownController !== controller || error.name === "AbortError") return;
-        if (isDenied(error)) return setState({ key, error });
+        if (isDenied(error)) {
+          clearTimeout(timer);
+          return setState({ key, error });
+        }
         setState(previous => (previous.key === key ? { ...previous, error } : { key, error }));
       }
       if (!isUnmounted && intervalMs) timer = setTimeout(() => document.hidden || load(), intervalMs);

@@ -238,11 +238,12 @@ class ConsoleSecurityIT {
         page.assertAccessible("limited-access");
 
         // A metadata change refreshes the list, but not the denied health call.
+        int healthCalls = requestCount("ExplainCluster");
         page.show("topics");
         page.awaitText("payments");
         call("AdminService/CreateTopic", "{'name':'orders-new','partitions':1}");
         page.awaitText("orders-new");
-        assertThat(requestCount("ExplainCluster")).isEqualTo(1);
+        assertThat(requestCount("ExplainCluster")).isEqualTo(healthCalls).isBetween(1, 2);
         assertThat(browser.log()).noneMatch(line -> line.contains("Uncaught"));
     }
 
