@@ -33,7 +33,7 @@ export const AclCells = ({ row }) => html`
   <th scope="row"><span class="clip" title=${row.principal}>${row.principal}</span></th>
   <td class="wide-only">${row.isDeny ? html`<${Status} kind="broken">deny</>` : "allow"}</td>
   <td class="wide-only">${row.operation}</td>
-  <td class="fill wrap" title=${resourceText(row)}><div class="narrow-only">${row.isDeny && html`<b>deny </b>`}${row.operation}</div>${row.type === "CLUSTER" ? "cluster" : html`<small>${typeText(row.type)}</small> ${row.pattern}`}</td>
+  <td class="fill wrap" title=${resourceText(row)}><div class="narrow-only">${row.isDeny && html`<b>deny </b>`}${row.operation}</div>${row.type === "CLUSTER" ? "cluster" : html`<span class="muted">${typeText(row.type)}</span> ${row.pattern}`}</td>
   <td class="wide-only">${row.host === "*" ? html`<span class="muted">any</span>` : row.host}</td>`;
 
 const optionText = constant => constant.toLowerCase().replaceAll("_", "-");

@@ -330,10 +330,7 @@ class ConsoleIT {
             page.awaitText(name);
             page.click(name);
             AwaitCondition.until(
-                    "the page shows group " + name,
-                    () ->
-                            browser.run("return document.querySelector('h1').textContent")
-                                    .equals(name));
+                    "the page shows group " + name, () -> page.text("h1").equals(name));
             browser.run("location.reload()");
             page.awaitText("The group has no members");
             assertThat(browser.run("return document.querySelector('h1').textContent"))

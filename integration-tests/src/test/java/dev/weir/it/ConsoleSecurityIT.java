@@ -303,7 +303,8 @@ class ConsoleSecurityIT {
         page.awaitText("Basic");
         assertAccessibleInAllLayouts("audit");
         page.show("history?q=alice");
-        page.awaitText("quota");
+        page.awaitText("created user alice");
+        assertThat(page.text(".timeline")).contains("created the ACL", "producer_byte_rate");
         page.assertAccessible("history-security");
     }
 

@@ -394,7 +394,11 @@ class ConsoleLoginTest {
             admin.call("SecurityService/DeleteAcls", "{'filters':[{'principal':'User:erin'}]}");
             append("orders");
 
-            assertThat(events.next("refused").data()).contains("ACL_DENIED");
+            var event = events.next();
+            while (event.name().equals("change")) {
+                event = events.next();
+            }
+            assertThat(event.data()).contains("ACL_DENIED");
         }
     }
 
