@@ -48,12 +48,14 @@ final class ExampleProcess implements AutoCloseable {
         Thread.ofPlatform().daemon().name("example-output").start(this::collect);
     }
 
-    static ExampleProcess start(Language language, String... arguments) {
+    /// @param profile the value of `WEIR_PROFILE`, which is empty for plaintext
+    static ExampleProcess start(Language language, String profile, String... arguments) {
         var command = new ArrayList<>(language.command);
         command.addAll(List.of(arguments));
+        var builder = new ProcessBuilder(command).redirectError(Redirect.INHERIT);
+        builder.environment().put("WEIR_PROFILE", profile);
         try {
-            return new ExampleProcess(
-                    new ProcessBuilder(command).redirectError(Redirect.INHERIT).start());
+            return new ExampleProcess(builder.start());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -1,13 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.api.v1.AclOperation.ACL_OPERATION_READ;
+import static dev.weir.api.v1.AclOperation.ACL_OPERATION_WRITE;
+import static dev.weir.api.v1.AclResourceType.ACL_RESOURCE_TYPE_GROUP;
+import static dev.weir.api.v1.AclResourceType.ACL_RESOURCE_TYPE_TOPIC;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.api.v1.AclBinding;
+import dev.weir.api.v1.AclOperation;
+import dev.weir.api.v1.AclPatternType;
+import dev.weir.api.v1.AclPermission;
+import dev.weir.api.v1.AclResourceType;
 import dev.weir.api.v1.DescribeGroupRequest;
 import dev.weir.api.v1.DescribeGroupResponse;
 import dev.weir.api.v1.GroupServiceGrpc;
+import dev.weir.client.ConnectionConfig;
 import dev.weir.client.NewTopic;
 import dev.weir.client.TopicDescription;
+import dev.weir.client.WeirClient;
 import dev.weir.it.ExampleProcess.Language;
 
 import io.grpc.ManagedChannelBuilder;
@@ -122,6 +134,83 @@ class ExamplesIT {
         }
     }
 
+    @Test
+    @Tag("long")
+    void javaExampleConnectsWithProfile() {
+        assertConnectsWithProfile(Language.JAVA);
+    }
+
+    @Tag("examples")
+    @ParameterizedTest
+    @EnumSource(names = "JAVA", mode = EnumSource.Mode.EXCLUDE)
+    void otherExamplesConnectWithProfile(Language language) {
+        assertConnectsWithProfile(language);
+    }
+
+    /// The user has only the permissions that `examples/README.md` names.
+    private void assertConnectsWithProfile(Language language) {
+        var files = directory.resolve("certificates");
+        CliRunner.run(
+                        "cluster",
+                        "init",
+                        "--hosts",
+                        "127.0.0.1",
+                        "--certificates-only",
+                        "--out",
+                        files.toString())
+                .assertSucceeded();
+        CliRunner.run("cert", "user", "alice", "--dir", files.toString()).assertSucceeded();
+        var secure =
+                new ProcessCluster.LoopbackEnvironment() {
+                    @Override
+                    public String extraConfig(int node) {
+                        return "tls.dir=" + files.resolve("node-1/tls") + "\n";
+                    }
+                };
+        try (var cluster = ProcessCluster.start(directory, 1, secure);
+                var client =
+                        WeirClient.connect(
+                                ConnectionConfig.ofProfile(files.resolve("admin"))
+                                        .withBootstrapServers(cluster.bootstrap()))) {
+            client.admin().createTopic(NewTopic.of(TOPIC, 1), false);
+            client.admin()
+                    .security()
+                    .createAcls(
+                            List.of(
+                                    allowAlice(ACL_OPERATION_WRITE, ACL_RESOURCE_TYPE_TOPIC, TOPIC),
+                                    allowAlice(ACL_OPERATION_READ, ACL_RESOURCE_TYPE_TOPIC, TOPIC),
+                                    allowAlice(
+                                            ACL_OPERATION_READ, ACL_RESOURCE_TYPE_GROUP, GROUP)));
+            var profile = files.resolve("users/alice").toString();
+            var nodes = cluster.bootstrap();
+            var orders = orders(0, 20);
+
+            try (var consumer =
+                            ExampleProcess.start(
+                                    language, profile, "consume", nodes, TOPIC, GROUP);
+                    var producer =
+                            ExampleProcess.start(language, profile, "produce", nodes, TOPIC)) {
+                producer.write(orders);
+                producer.finish();
+                consumer.awaitPrinted(orders.size());
+                assertThat(consumer.printed()).isEqualTo(orders);
+            }
+        }
+    }
+
+    private static AclBinding allowAlice(
+            AclOperation operation, AclResourceType type, String name) {
+        return AclBinding.newBuilder()
+                .setPrincipal("User:alice")
+                .setHost("*")
+                .setPermission(AclPermission.ACL_PERMISSION_ALLOW)
+                .setOperation(operation)
+                .setResourceType(type)
+                .setPatternType(AclPatternType.ACL_PATTERN_TYPE_LITERAL)
+                .setResourceName(name)
+                .build();
+    }
+
     /// Returns `count` orders of `sizeBytes` bytes, each with a distinct first letter or leading
     /// number.
     private static List<String> ordersOfSize(int sizeBytes, int count) {
@@ -178,11 +267,11 @@ class ExamplesIT {
     }
 
     private static ExampleProcess producer(Language language, String nodes) {
-        return ExampleProcess.start(language, "produce", nodes, TOPIC);
+        return ExampleProcess.start(language, "", "produce", nodes, TOPIC);
     }
 
     private static ExampleProcess consumer(Language language, String nodes) {
-        return ExampleProcess.start(language, "consume", nodes, TOPIC, GROUP);
+        return ExampleProcess.start(language, "", "consume", nodes, TOPIC, GROUP);
     }
 
     /// Returns the orders `from` (inclusive) to `to` (exclusive). Each starts with its customer.
