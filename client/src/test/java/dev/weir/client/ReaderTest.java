@@ -56,6 +56,25 @@ class ReaderTest {
     }
 
     @Test
+    void waitsAsLongAsExceededQuotaRequires() {
+        append(0, 10);
+        // The first read also loads classes and connects, which must not count as waiting.
+        try (var reader = reader(StartPosition.EARLIEST)) {
+            assertThat(values(reader, 10)).hasSize(10);
+        }
+        node.fetch.nextRejection.set(
+                FakeNode.status(io.grpc.Status.Code.RESOURCE_EXHAUSTED, "QUOTA_EXCEEDED", 400));
+        long startNs = System.nanoTime();
+
+        try (var reader = reader(StartPosition.EARLIEST)) {
+            assertThat(values(reader, 10)).isEqualTo(numbers(0, 10));
+        }
+
+        assertThat(Duration.ofNanos(System.nanoTime() - startNs))
+                .isGreaterThan(Duration.ofMillis(400));
+    }
+
+    @Test
     void startsInTheMiddleOfABatch() {
         append(0, 100);
         try (var reader = reader(StartPosition.at(37))) {
