@@ -14,8 +14,8 @@ import java.time.Instant;
 @Command(
         name = "history",
         description = {
-            "Lists changes to topics, configuration, leaders and nodes, and who made them, newest"
-                    + " first.",
+            "Lists changes to topics, configuration, leaders, nodes, users, ACLs and quotas, and"
+                    + " who made them, newest first.",
             "The history is retained for metadata.history.ms."
         },
         footer = {

@@ -63,6 +63,8 @@ final class MetadataTextRenderer {
                     "producer ids below %d allocated"
                             .formatted(change.getProducerIdsAllocatedUpTo());
             case FEATURE_LEVEL_CHANGED -> "feature level " + change.getFeatureLevelChanged();
+            case SECURITY_CHANGED ->
+                    "users, ACLs or quotas changed; 'weir cluster history' has the details";
             case CHANGE_NOT_SET -> "unknown change type: upgrade the weir binary to display it";
         };
     }

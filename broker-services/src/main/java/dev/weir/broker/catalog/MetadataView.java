@@ -22,6 +22,7 @@ import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.ControllerActivated;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.ProducerIdsAllocated;
+import dev.weir.metadata.record.SecurityRecord;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -31,6 +32,8 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// The cluster metadata at one offset, as far as one caller may see it. Lists omit the topics and
 /// groups that the caller may not describe, and lookups give the same result whether or not such a
@@ -62,6 +65,7 @@ public final class MetadataView {
     /// @param deletedTopics the names by id
     /// @param partitions the new or changed partitions of the topics that existed before
     /// @param brokers the node ids of the new, changed or removed brokers
+    /// @param security the kinds of security metadata that changed
     public record Changes(
             Map<UUID, String> deletedTopics,
             List<TopicMetadata> createdTopics,
@@ -70,7 +74,8 @@ public final class MetadataView {
             List<ConfigOverride> configs,
             boolean isControllerActivated,
             boolean hasAllocatedProducerIds,
-            boolean hasNewFeatureLevel) {}
+            boolean hasNewFeatureLevel,
+            Set<SecurityRecord.Subject> security) {}
 
     /// One partition of a topic.
     public record ChangedPartition(TopicMetadata topic, int number) {}
@@ -257,6 +262,13 @@ public final class MetadataView {
                 overrides,
                 delta.records().stream().anyMatch(ControllerActivated.class::isInstance),
                 delta.records().stream().anyMatch(ProducerIdsAllocated.class::isInstance),
-                delta.featuresChanged());
+                delta.featuresChanged(),
+                delta.records().stream()
+                        .flatMap(
+                                record ->
+                                        record instanceof SecurityRecord each
+                                                ? Stream.of(each.subject())
+                                                : Stream.empty())
+                        .collect(Collectors.toSet()));
     }
 }

@@ -10,6 +10,22 @@ import dev.weir.metadata.security.ScramVerifier;
 /// A metadata record that changes a user, an ACL or a quota. Requires feature level
 /// [FeatureLevelSet#SECURITY_LEVEL].
 public sealed interface SecurityRecord extends MetadataRecord {
+    /// The kinds of entries that these records change.
+    enum Subject {
+        USERS,
+        ACLS,
+        QUOTAS
+    }
+
+    /// Returns the kind of entry that the record changes.
+    default Subject subject() {
+        return switch (this) {
+            case CredentialSet _, CredentialRemoved _ -> Subject.USERS;
+            case AclCreated _, AclDeleted _ -> Subject.ACLS;
+            case QuotaSet _, QuotaRemoved _ -> Subject.QUOTAS;
+        };
+    }
+
     /// Sets or replaces the password verifier of a user for one mechanism.
     record CredentialSet(String user, ScramAlgorithm algorithm, ScramVerifier verifier)
             implements SecurityRecord {}

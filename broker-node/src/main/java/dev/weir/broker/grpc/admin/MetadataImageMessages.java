@@ -18,6 +18,7 @@ import dev.weir.broker.metadata.TopicMetadata;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.PartitionState;
+import dev.weir.metadata.record.SecurityRecord;
 
 import java.util.List;
 import java.util.SortedMap;
@@ -87,6 +88,13 @@ public final class MetadataImageMessages {
         }
         if (changes.hasNewFeatureLevel()) {
             delta.addChangesBuilder().setFeatureLevelChanged(view.featureLevel());
+        }
+        if (!changes.security().isEmpty()) {
+            delta.addChangesBuilder()
+                    .getSecurityChangedBuilder()
+                    .setUsers(changes.security().contains(SecurityRecord.Subject.USERS))
+                    .setAcls(changes.security().contains(SecurityRecord.Subject.ACLS))
+                    .setQuotas(changes.security().contains(SecurityRecord.Subject.QUOTAS));
         }
         return delta.build();
     }
