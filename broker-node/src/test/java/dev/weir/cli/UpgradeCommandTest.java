@@ -114,6 +114,7 @@ class UpgradeCommandTest {
                     .contains(
                             "feature level 1",
                             "level 3 enables partition reassignment",
+                            "level 4 enables users, ACLs and quotas",
                             "next: start node 2, which is down");
             assertRefused(
                     run(node, "cluster upgrade --finalize --yes"),
@@ -123,6 +124,10 @@ class UpgradeCommandTest {
                     run(node, "cluster reassign orders --to 1,2"),
                     "FEATURE_LEVEL_TOO_LOW",
                     "weir cluster upgrade --finalize");
+
+            assertRefused(
+                    run(node, "acl grant alice --read orders"), "FEATURE_LEVEL_TOO_LOW", "level 4");
+            assertThat(run(node, "acl list --output json").succeeded()).contains("[]");
 
             run(node, "cluster remove-broker 2").succeeded();
             assertRefused(
@@ -134,6 +139,7 @@ class UpgradeCommandTest {
 
             assertThat(run(node, "cluster upgrade --finalize --yes").succeeded())
                     .contains("raised from 1 to " + MAX_LEVEL);
+            run(node, "acl grant alice --read orders").succeeded();
             assertThat(run(node, "cluster upgrade --finalize").succeeded())
                     .contains("already " + MAX_LEVEL);
             assertThat(run(node, "cluster upgrade").succeeded())

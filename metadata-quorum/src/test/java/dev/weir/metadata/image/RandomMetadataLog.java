@@ -24,8 +24,18 @@ import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.ProducerIdsAllocated;
 import dev.weir.metadata.record.RecordsDeleted;
 import dev.weir.metadata.record.ReplicasChanged;
+import dev.weir.metadata.record.SecurityRecord;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
+import dev.weir.metadata.security.Acl;
+import dev.weir.metadata.security.AclOperation;
+import dev.weir.metadata.security.AclPatternType;
+import dev.weir.metadata.security.AclPermission;
+import dev.weir.metadata.security.AclResourceType;
+import dev.weir.metadata.security.QuotaEntity;
+import dev.weir.metadata.security.QuotaKey;
+import dev.weir.metadata.security.ScramAlgorithm;
+import dev.weir.metadata.security.ScramVerifier;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -90,7 +100,7 @@ final class RandomMetadataLog {
     }
 
     private List<MetadataRecord> records(ClusterImage base) {
-        return switch (random.nextInt(11)) {
+        return switch (random.nextInt(13)) {
             case 0, 1 -> createTopic();
             case 2 -> changePartition(base).orElseGet(this::createTopic);
             case 3 -> changeTopic(base).orElseGet(this::createTopic);
@@ -100,9 +110,54 @@ final class RandomMetadataLog {
             case 7 -> List.of(new ConfigSet(scope(), "k" + random.nextInt(3), "v" + names++));
             case 8 -> changeReplicas(base).orElseGet(this::createTopic);
             case 9 -> List.of(membership());
+            case 10, 11 -> List.of(security(base.security()));
             default ->
                     List.of(new ProducerIdsAllocated(base.nextProducerId(), 1 + random.nextInt(9)));
         };
+    }
+
+    private MetadataRecord security(SecurityImage base) {
+        var user = "user" + random.nextInt(3);
+        var algorithm = any(ScramAlgorithm.values());
+        var key = any(QuotaKey.values());
+        var parts =
+                new QuotaEntity.Part[] {
+                    QuotaEntity.ABSENT, QuotaEntity.DEFAULT, new QuotaEntity.Named(user)
+                };
+        var entity = new QuotaEntity(any(parts), any(parts));
+        var acl =
+                new Acl(
+                        any(AclResourceType.values()),
+                        any(AclPatternType.values()),
+                        "name",
+                        "User:" + user,
+                        "*",
+                        any(AclOperation.values()),
+                        any(AclPermission.values()));
+        var bytes = new byte[] {(byte) random.nextInt()};
+        return switch (random.nextInt(4)) {
+            case 0 ->
+                    base.credential(user, algorithm).isPresent() && random.nextBoolean()
+                            ? new SecurityRecord.CredentialRemoved(user, algorithm)
+                            : new SecurityRecord.CredentialSet(
+                                    user, algorithm, new ScramVerifier(bytes, 4_096, bytes, bytes));
+            case 1 ->
+                    base.quotasOf(entity).containsKey(key)
+                            ? new SecurityRecord.QuotaRemoved(entity, key)
+                            : new SecurityRecord.QuotaSet(entity, key, random.nextDouble());
+            case 2 ->
+                    base.acls().isEmpty()
+                            ? new SecurityRecord.AclCreated(acl)
+                            : new SecurityRecord.AclDeleted(base.acls().first());
+            default ->
+                    base.acls().contains(acl)
+                            ? new SecurityRecord.AclDeleted(acl)
+                            : new SecurityRecord.AclCreated(acl);
+        };
+    }
+
+    private <T> T any(T[] values) {
+        return values[random.nextInt(values.length)];
     }
 
     private ConfigScope scope() {
