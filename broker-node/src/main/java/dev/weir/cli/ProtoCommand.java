@@ -37,6 +37,7 @@ final class ProtoCommand implements Callable<Integer> {
                     "google/rpc/error_details.proto",
                     "google/rpc/status.proto",
                     "weir/v1/admin.proto",
+                    "weir/v1/audit.proto",
                     "weir/v1/cluster_status.proto",
                     "weir/v1/common.proto",
                     "weir/v1/explain.proto",
