@@ -36,6 +36,8 @@ import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.NodeChannels;
 import dev.weir.broker.net.PeerChannels;
 import dev.weir.broker.net.PeerClient;
+import dev.weir.broker.net.PeerEncryption;
+import dev.weir.broker.peer.PeerSecurity;
 import dev.weir.broker.problem.NodeProblemRegistry;
 import dev.weir.broker.problem.RejectedRegistrationReporter;
 import dev.weir.broker.replication.DeferredReplicaLinks;
@@ -57,6 +59,7 @@ import dev.weir.replica.storage.DirectoryOpener;
 import dev.weir.replica.storage.PartitionRegistry;
 
 import io.grpc.Channel;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.netty.channel.EventLoop;
 
@@ -251,7 +254,11 @@ public final class BrokerNode implements AutoCloseable {
         var loops = EventLoops.start(config.workerThreads());
         eventLoops = loops;
         shutdown.add(Component.EVENT_LOOPS, loops::close);
-        var metadata = startMetadata(loops);
+        var peers =
+                tls == null
+                        ? PeerSecurity.plaintext()
+                        : PeerSecurity.of(config, tls, metrics, audit);
+        var metadata = startMetadata(loops, peers);
         var source = metadata.source();
         var pauses = PauseDetector.instance();
         // Both thread pools write appends, so they are the first to stall on a hung disk.
@@ -262,10 +269,7 @@ public final class BrokerNode implements AutoCloseable {
                         () -> pauses.withoutPauses(data.oldestFlushMs()),
                         () -> TimeUnit.MILLISECONDS.toNanos(pauses.runningMs()));
         metadata.monitorStalls(stallMonitor, stallMonitor::eventLoopStallMs);
-        problems.addSource(metadata::divergence);
-        problems.addSource(metadata::loopbackVoter);
-        problems.addSource(metadata::duplicate);
-        state.setStartupBlockerSource(metadata::startBlocker);
+
         warnIfOlderCopy(data, metadata);
         startThrottles(throttles, source);
         var loop = loops.workers().next();
@@ -298,6 +302,10 @@ public final class BrokerNode implements AutoCloseable {
         var authentication =
                 AuthenticationService.create(config, authenticator, source, audit, metrics);
         shutdown.add(Component.AUTHENTICATION, authentication::close);
+        var senders = peers.senders();
+        if (senders != null) {
+            internal.replaceAll(service -> ServerInterceptors.intercept(service, senders));
+        }
         listen(loops, internal, services, authentication, stallMonitor);
         membership = join(data, retention, metadata, stallMonitor, requests);
         var _ = membership.live().thenRun(this::onReady);
@@ -350,10 +358,15 @@ public final class BrokerNode implements AutoCloseable {
         var _ = source.subscribe(new CatchUpThrottleUpdater(config.nodeId(), throttles));
     }
 
-    private NodeMetadataAccess startMetadata(EventLoops loops) {
-        var metadata = new NodeMetadataAccess(config, loops, metrics.registry(), halt);
+    private NodeMetadataAccess startMetadata(EventLoops loops, PeerSecurity peers) {
+        var metadata = new NodeMetadataAccess(config, loops, peers, metrics.registry(), halt);
         shutdown.add(Component.METADATA, metadata::close);
         shutdown.add(Component.LEADERSHIP, metadata::transferLeadership);
+        problems.addSource(metadata::divergence);
+        problems.addSource(metadata::loopbackVoter);
+        problems.addSource(metadata::duplicate);
+        problems.addSource(metadata::tlsProblem);
+        state.setStartupBlockerSource(metadata::startBlocker);
         return metadata;
     }
 
@@ -472,6 +485,11 @@ public final class BrokerNode implements AutoCloseable {
             public Optional<Channel> channelTo(int nodeId) {
                 return channels.internal(nodeId, NodeChannels.Purpose.FORWARD)
                         .map(Channel.class::cast);
+            }
+
+            @Override
+            public @Nullable PeerEncryption encryption() {
+                return channels.encryption();
             }
 
             @Override

@@ -17,6 +17,7 @@ import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerSettings;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.QuorumConfig;
+import dev.weir.metadata.quorum.peer.VoterConnections;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.replica.shell.PartitionContext;
 import dev.weir.replica.storage.DataDirectory;
@@ -93,7 +94,11 @@ final class ComponentConfigs {
     /// @param hasQuorum whether the cluster is known to have a quorum already. The node then starts
     ///   as a voter only if its log says so, or if `quorum.voters` names its directory.
     /// @throws ConfigException if `quorum.voters` is needed but empty
-    static QuorumConfig quorum(BrokerConfig config, MeterRegistry meters, boolean hasQuorum) {
+    static QuorumConfig quorum(
+            BrokerConfig config,
+            VoterConnections connections,
+            MeterRegistry meters,
+            boolean hasQuorum) {
         if (config.quorumVoters().isEmpty() && !hasQuorum) {
             throw new ConfigException(
                     "quorum.voters is missing: list every voter as printed by 'weir format'");
@@ -109,7 +114,8 @@ final class ComponentConfigs {
                 meters,
                 hasQuorum
                         && config.quorumVoters().stream()
-                                .allMatch(voter -> voter.directoryId() == null));
+                                .allMatch(voter -> voter.directoryId() == null),
+                connections);
     }
 
     private static List<QuorumConfig.Voter> voters(BrokerConfig config) {

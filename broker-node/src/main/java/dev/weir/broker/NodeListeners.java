@@ -98,7 +98,7 @@ record NodeListeners(
         boolean isClient = listener.peerType() == GrpcServer.PeerType.CLIENTS;
         var name = isClient ? Listener.CLIENT : Listener.INTERNAL;
         var maxPerAddress = isClient ? config.find(BrokerConfigKey.MAX_CONNECTIONS_PER_IP) : null;
-        if (tls == null || !isClient) {
+        if (tls == null) {
             return ListenerSetup.plaintext(
                     new ConnectionRefusals(metrics, name.label()), maxPerAddress, protocols);
         }

@@ -10,6 +10,8 @@ import dev.weir.broker.controller.SwitchableMetadataSource;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.NodeChannels;
+import dev.weir.broker.peer.PeerSecurity;
+import dev.weir.broker.peer.PeerTlsMonitor;
 import dev.weir.broker.problem.core.NodeProblem;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.common.Endpoint;
@@ -23,6 +25,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
@@ -35,14 +38,19 @@ final class NodeMetadataAccess implements AutoCloseable {
     private final NodeChannels channels;
     private final SwitchableMetadataSource source;
     private final QuorumRoleManager roles;
+    private final PeerTlsMonitor tlsMonitor;
 
     /// Starts this node's quorum member, or starts fetching metadata in the background.
     ///
     /// @throws dev.weir.metadata.QuorumException if the node cannot take part in the quorum
     NodeMetadataAccess(
-            BrokerConfig config, EventLoops loops, MeterRegistry meters, HaltCallback halt) {
+            BrokerConfig config,
+            EventLoops loops,
+            PeerSecurity peers,
+            MeterRegistry meters,
+            HaltCallback halt) {
         this.config = config;
-        channels = new NodeChannels(loops, this::address);
+        channels = new NodeChannels(loops, this::address, peers.encryption());
         source =
                 new SwitchableMetadataSource(
                         config.nodeId(),
@@ -53,9 +61,15 @@ final class NodeMetadataAccess implements AutoCloseable {
                         node ->
                                 new QuorumRoleClient(
                                         config.clusterId(), address(node), channels::open));
-        roles = new QuorumRoleManager(config, source, channels::open, meters, halt);
+        roles = new QuorumRoleManager(config, source, channels::open, peers.voters(), meters, halt);
+        tlsMonitor =
+                new PeerTlsMonitor(
+                        peers.probe()::check, new PeerTlsTargets(config, source, this::quorum));
         try {
             roles.start();
+            if (hasTls()) {
+                tlsMonitor.start();
+            }
         } catch (RuntimeException e) {
             close();
             throw e;
@@ -83,6 +97,18 @@ final class NodeMetadataAccess implements AutoCloseable {
 
     /// Describes the condition that a starting node waits for, in one line. May block for seconds.
     String describe() {
+        if (!hasTls()) {
+            // Such a node probes only while it waits, so that TLS costs it nothing otherwise.
+            tlsMonitor.refresh(TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+        }
+        return describeQuorum() + tlsMonitor.failure().map(failure -> "; " + failure).orElse("");
+    }
+
+    private boolean hasTls() {
+        return config.find(BrokerConfigKey.TLS_DIR) != null;
+    }
+
+    private String describeQuorum() {
         var member = roles.member();
         if (member.isPresent() && member.get().quorum().isVoter()) {
             return member.get().describe();
@@ -149,10 +175,15 @@ final class NodeMetadataAccess implements AutoCloseable {
         return roles.member().flatMap(VoterMetadataAccess::duplicate);
     }
 
-    /// Returns why the checks between voters keep this node from starting, in one line for an
-    /// operator.
+    /// Returns a node to which TLS prevents connections.
+    Optional<NodeProblem> tlsProblem() {
+        return hasTls() ? tlsMonitor.problem() : Optional.empty();
+    }
+
+    /// Returns why TLS or the checks between voters keep this node from starting, in one line for
+    /// an operator.
     Optional<String> startBlocker() {
-        return quorum().flatMap(MetadataQuorum::admissionBlocker);
+        return tlsMonitor.failure().or(() -> quorum().flatMap(MetadataQuorum::admissionBlocker));
     }
 
     /// Returns whether this process has already logged that its disk is an older copy.
@@ -178,6 +209,7 @@ final class NodeMetadataAccess implements AutoCloseable {
     /// Blocks until the quorum member has stopped.
     @Override
     public void close() {
+        tlsMonitor.close();
         roles.stopChanging();
         source.close();
         roles.close();

@@ -10,6 +10,7 @@ import dev.weir.broker.metadata.QuorumRole;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.quorum.peer.BrokerAddressLookup;
+import dev.weir.metadata.quorum.peer.VoterConnections;
 
 import io.grpc.ManagedChannel;
 
@@ -30,11 +31,16 @@ import java.util.function.Function;
 final class QuorumFinder {
     private final BrokerConfig config;
     private final Function<Endpoint, ManagedChannel> channelFactory;
+    private final VoterConnections voterConnections;
     private final KnownNodeAddresses known;
     private final CompletableFuture<Boolean> cancelled = new CompletableFuture<>();
     private @Nullable BrokersImage rememberedBrokers;
 
-    QuorumFinder(BrokerConfig config, Function<Endpoint, ManagedChannel> channelFactory) {
+    QuorumFinder(
+            BrokerConfig config,
+            Function<Endpoint, ManagedChannel> channelFactory,
+            VoterConnections voterConnections) {
+        this.voterConnections = voterConnections;
         this.config = config;
         this.channelFactory = channelFactory;
         var bootstrap =
@@ -100,7 +106,9 @@ final class QuorumFinder {
                         .map(
                                 voter ->
                                         BrokerAddressLookup.call(
-                                                voter.address().toString(), config.clusterId()))
+                                                voterConnections,
+                                                voter.address().toString(),
+                                                config.clusterId()))
                         .map(
                                 call ->
                                         call.thenApply(

@@ -17,6 +17,7 @@ import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.image.RecoveryEpoch;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.VoterDirectory;
+import dev.weir.metadata.quorum.peer.VoterConnections;
 import dev.weir.metadata.record.QuorumVoter;
 
 import io.grpc.ManagedChannel;
@@ -73,6 +74,7 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
     private final BrokerConfig config;
     private final SwitchableMetadataSource source;
     private final Function<Endpoint, ManagedChannel> channelFactory;
+    private final VoterConnections voterConnections;
     private final MeterRegistry meters;
     private final HaltCallback halt;
     private final VoterDirectory directory;
@@ -95,15 +97,17 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
             BrokerConfig config,
             SwitchableMetadataSource source,
             Function<Endpoint, ManagedChannel> channelFactory,
+            VoterConnections voterConnections,
             MeterRegistry meters,
             HaltCallback halt) {
         this.config = config;
         this.source = source;
         this.channelFactory = channelFactory;
+        this.voterConnections = voterConnections;
         this.meters = meters;
         this.halt = halt;
         directory = new VoterDirectory(config.metadataDir());
-        finder = new QuorumFinder(config, channelFactory);
+        finder = new QuorumFinder(config, channelFactory, voterConnections);
     }
 
     /// Takes the role that the metadata directory records, or the configured one if it records
@@ -141,7 +145,7 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
                         || directory.wasEverRemoved();
         var quorum =
                 MetadataQuorum.start(
-                        ComponentConfigs.quorum(config, meters, hasQuorum),
+                        ComponentConfigs.quorum(config, voterConnections, meters, hasQuorum),
                         ConfigKeys::validate,
                         halt,
                         this::onMemberStopped);

@@ -498,7 +498,8 @@ public final class ServiceWiring implements AutoCloseable {
                         dependencies.metadata()::image,
                         access,
                         resources,
-                        loops.channelType()));
+                        loops.channelType(),
+                        dependencies.peers().encryption()));
     }
 
     AuditRecorder.Writer auditWriter() {

@@ -2,8 +2,13 @@
 package dev.weir.cli;
 
 import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.HostPort;
 import dev.weir.broker.config.VoterConfig;
+import dev.weir.broker.metrics.NodeMetrics;
+import dev.weir.broker.peer.PeerSecurity;
+import dev.weir.broker.security.AuditLog;
+import dev.weir.broker.tls.NodeTls;
 import dev.weir.metadata.QuorumException;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.quorum.MetadataQuorum;
@@ -18,8 +23,10 @@ import picocli.CommandLine.Spec;
 
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 
 /// The `weir recover-quorum` command, which makes a stopped voter the only voter after a majority
 /// of the voters is lost for good (ADR 0032).
@@ -73,7 +80,7 @@ final class RecoverQuorumCommand implements Callable<Integer> {
         var backup = config.metadataDir().resolve("before-recovery-" + DirectoryTimestamp.now());
         Plan plan;
         try (var recovery = open(config)) {
-            plan = recovery.plan(configured);
+            plan = plan(recovery, config, configured);
             if (isExecuted) {
                 recovery.execute(plan, address, backup);
             }
@@ -93,6 +100,45 @@ final class RecoverQuorumCommand implements Callable<Integer> {
         }
         out.flush();
         return 0;
+    }
+
+    private static Plan plan(
+            QuorumRecovery recovery, BrokerConfig config, Map<Integer, Endpoint> configured) {
+        if (config.find(BrokerConfigKey.TLS_DIR) == null) {
+            return plan(recovery, PeerSecurity.plaintext(), configured);
+        }
+        try (var metrics = new NodeMetrics()) {
+            return plan(
+                    recovery,
+                    PeerSecurity.of(config, NodeTls.load(config), metrics, AuditLog.NONE),
+                    configured);
+        }
+    }
+
+    /// Refuses to treat a voter as lost if only TLS keeps it from responding. It may be part of a
+    /// working majority.
+    private static Plan plan(
+            QuorumRecovery recovery, PeerSecurity peers, Map<Integer, Endpoint> configured) {
+        var plan = recovery.plan(configured, peers.voters());
+        if (plan instanceof Plan.Recoverable recoverable) {
+            for (var voter : recoverable.unreachable()) {
+                Stream.of(
+                                voter.endpoint(),
+                                configured.getOrDefault(voter.nodeId(), voter.endpoint()))
+                        .distinct()
+                        .forEach(address -> requireNoTlsFailure(peers, voter.nodeId(), address));
+            }
+        }
+        return plan;
+    }
+
+    private static void requireNoTlsFailure(PeerSecurity peers, int voterId, Endpoint address) {
+        var cause = peers.probe().check(address);
+        if (cause.isPresent()) {
+            throw new CommandFailedException(
+                    "voter %d may be running, but TLS prevents connections to %s: %s; correct that or stop the process there, and run this again"
+                            .formatted(voterId, address, cause.get()));
+        }
     }
 
     private static QuorumRecovery open(BrokerConfig config) {

@@ -50,7 +50,8 @@ class PackageDependenciesTest {
                     // Inter-node communication, which uses gRPC regardless of the client's
                     // protocol.
                     "net: error security GRPC",
-                    "controller: metadata GRPC",
+                    "controller: metadata net GRPC",
+                    "peer: config metrics net problem security tls",
                     "lifecycle:",
                     "dns: metadata",
                     "replication: limits metrics net GRPC",
@@ -73,8 +74,8 @@ class PackageDependenciesTest {
                     "reassignment: admin error explain metadata net security status GRPC",
                     // Protocol adapters.
                     "grpc: admin audit catalog config coordinator error explain fetch group health"
-                        + " limits metadata metrics net problem produce reassignment routing"
-                        + " security status tls GRPC",
+                            + " limits metadata metrics net problem produce reassignment routing"
+                            + " security status tls GRPC",
                     "console: catalog error fetch limits metadata net resend security GRPC",
                     "kafka: admin catalog config coordinator error explain fetch gateway group"
                             + " limits metadata metrics net produce reassignment routing security");

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
 import dev.weir.broker.net.ContextHeader;
+import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.kafka.KafkaApi;
 import dev.weir.kafka.KafkaFrameCodec;
@@ -46,7 +49,7 @@ public final class ContextField {
 
     /// Returns the context in a request header. It must be trusted only on the internal listener.
     ///
-    /// @throws ApiException if the field is malformed
+    /// @throws ApiException if the field is malformed or names a node
     static Optional<RequestContext> read(RequestHeaderData header) {
         return header.unknownTaggedFields().stream()
                 .filter(field -> field.tag() == TAG)
@@ -56,6 +59,16 @@ public final class ContextField {
                                 ContextHeader.decode(
                                         field.data(),
                                         RequestContext.Source.OTHER_NODE,
-                                        StreamTimer.nowMs()));
+                                        StreamTimer.nowMs()))
+                .map(ContextField::requireClient);
+    }
+
+    /// A gateway only ever acts for a client.
+    private static RequestContext requireClient(RequestContext context) {
+        if (context.principal() instanceof Principal.Node) {
+            throw new ApiException(
+                    ApiError.badField("context", "names a node instead of a client"));
+        }
+        return context;
     }
 }

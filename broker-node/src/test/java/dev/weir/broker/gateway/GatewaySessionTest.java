@@ -46,6 +46,7 @@ class GatewaySessionTest {
                                     nodeId,
                                     new Endpoint("127.0.0.1", node.getLocalPort()),
                                     new Bootstrap().group(loop).channel(NioSocketChannel.class),
+                                    null,
                                     List.of(Unpooled.wrappedBuffer(new byte[1]))));
 
     GatewaySessionTest() throws IOException {}

@@ -7,6 +7,7 @@ import dev.weir.broker.TestNode;
 import dev.weir.broker.ThreeNodeCluster;
 import dev.weir.broker.net.ContextHeader;
 import dev.weir.broker.security.Authorizer;
+import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
@@ -327,7 +328,14 @@ class KafkaGatewayTest {
     void contextFieldIsOptionalOnTheInternalListenerAndIgnoredOnTheClientListener()
             throws IOException {
         var request = produce("secret-forged", -1);
-        var node = ContextHeader.encode(RequestContext.ofNode(1), 0);
+        var admin =
+                ContextHeader.encode(
+                        RequestContext.ofConnection(
+                                new Principal.SuperUser("admin"),
+                                "kafka",
+                                null,
+                                RequestContext.Source.CLIENT),
+                        0);
 
         try (var internal = connect(cluster.internalAddress(GATEWAY).port());
                 var external = connect()) {
@@ -335,7 +343,7 @@ class KafkaGatewayTest {
                     .as("an older gateway")
                     .containsOnly(Errors.TOPIC_AUTHORIZATION_FAILED);
             for (var raw : List.of(internal, external)) {
-                greet(raw, node);
+                greet(raw, admin);
                 var _ = raw.receive();
             }
 
@@ -343,6 +351,10 @@ class KafkaGatewayTest {
             assertThat(errors(external, request)).containsOnly(Errors.TOPIC_AUTHORIZATION_FAILED);
             greet(internal, new byte[] {-1});
             assertThat(internal.isClosed()).as("closed after a malformed context").isTrue();
+        }
+        try (var internal = connect(cluster.internalAddress(GATEWAY).port())) {
+            greet(internal, ContextHeader.encode(RequestContext.ofNode(1), 0));
+            assertThat(internal.isClosed()).as("closed after the context of a node").isTrue();
         }
     }
 

@@ -62,7 +62,7 @@ final class TestReplicationPeer implements ReplicaInbox, ReplicationLinkMeters, 
     TestReplicationPeer(
             UUID cluster, int nodeId, UUID incarnation, Map<Integer, Endpoint> addresses) {
         this.nodeId = nodeId;
-        channels = new NodeChannels(loops, node -> Optional.ofNullable(addresses.get(node)));
+        channels = new NodeChannels(loops, node -> Optional.ofNullable(addresses.get(node)), null);
         for (var lane : ReplicationLane.values()) {
             budgets.put(lane, new MemoryBudget(LANE_BYTES));
         }

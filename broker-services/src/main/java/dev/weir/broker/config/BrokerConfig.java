@@ -398,9 +398,27 @@ public final class BrokerConfig {
             }
         }
 
+        private void validatePeerConnections(BrokerConfig config) {
+            if (!config.get(BrokerConfigKey.INSECURE_PEER_CONNECTIONS)) {
+                return;
+            }
+            if (config.find(BrokerConfigKey.TLS_DIR) == null) {
+                throw problem(
+                        "insecure.peer.connections=true has no effect without tls.dir: set tls.dir,"
+                                + " or remove it");
+            }
+            if (!config.isOpen(Listener.INTERNAL) || !config.isOpen(Listener.QUORUM)) {
+                throw problem(
+                        "insecure.peer.connections=true, but nodes with the same settings could not"
+                                + " connect to this one: remove it, or add internal and quorum to"
+                                + " insecure.listeners");
+            }
+        }
+
         private void validateCombination(BrokerConfig config) {
             validateTokens(config);
             validateSecurity(config);
+            validatePeerConnections(config);
             requireNonWildcard("advertised.address", config.advertisedAddress(), "clients");
             requireNonWildcard(
                     "internal.advertised.address",

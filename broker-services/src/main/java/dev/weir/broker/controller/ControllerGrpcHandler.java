@@ -9,6 +9,7 @@ import dev.weir.api.internal.v1.SessionRequest;
 import dev.weir.api.internal.v1.SessionResponse;
 import dev.weir.api.internal.v1.SubmitRequest;
 import dev.weir.api.internal.v1.SubmitResponse;
+import dev.weir.broker.net.SenderVerifier;
 import dev.weir.metadata.MalformedMetadataException;
 import dev.weir.metadata.codec.MetadataProtoConverter;
 import dev.weir.metadata.controller.BrokerSession;
@@ -65,6 +66,11 @@ public final class ControllerGrpcHandler extends ControllerServiceGrpc.Controlle
             command = CommandCodec.decode(request.getCommand());
         } catch (IllegalArgumentException e) {
             responseObserver.onError(unknownCommandStatus(e).asRuntimeException());
+            return;
+        }
+        var refusal = command.sender().flatMap(SenderVerifier::check);
+        if (refusal.isPresent()) {
+            responseObserver.onError(refusal.get().asRuntimeException());
             return;
         }
         ((ServerCallStreamObserver<SubmitResponse>) responseObserver).setOnCancelHandler(() -> {});
@@ -157,6 +163,12 @@ public final class ControllerGrpcHandler extends ControllerServiceGrpc.Controlle
         private void open(int broker, UUID incarnation) {
             if (session != null) {
                 throw new IllegalArgumentException("the broker session is already open");
+            }
+            var refusal = SenderVerifier.check(broker);
+            if (refusal.isPresent()) {
+                end();
+                responseObserver.onError(refusal.get().asRuntimeException());
+                return;
             }
             if (redirectIfNotLeader()) {
                 return;

@@ -7,6 +7,7 @@ import dev.weir.api.internal.v1.HistoryUnavailable;
 import dev.weir.api.internal.v1.MetadataFeedServiceGrpc;
 import dev.weir.api.internal.v1.ReadHistoricalImageRequest;
 import dev.weir.api.internal.v1.ReadHistoricalImageResponse;
+import dev.weir.broker.net.SenderVerifier;
 import dev.weir.mailbox.IdleAwarePeriodicTask;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.metadata.codec.MetadataProtoConverter;
@@ -69,6 +70,11 @@ public final class MetadataFeedGrpcHandler
                                     "node_id must be at least 1, and after_offset must not be"
                                             + " negative")
                             .asRuntimeException());
+            return;
+        }
+        var refusal = SenderVerifier.check(request.getNodeId());
+        if (refusal.isPresent()) {
+            responseObserver.onError(refusal.get().asRuntimeException());
             return;
         }
         // An address that the observer has stored may belong to another cluster by now.

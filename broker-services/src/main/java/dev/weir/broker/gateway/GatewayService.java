@@ -7,6 +7,7 @@ import dev.weir.broker.coordinator.CoordinatorTopic;
 import dev.weir.broker.limits.RequestResources;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.net.ContextHeader;
+import dev.weir.broker.net.PeerEncryption;
 import dev.weir.broker.routing.LeaderRouter;
 import dev.weir.broker.routing.RouteTarget;
 import dev.weir.broker.routing.core.Leadership;
@@ -23,6 +24,8 @@ import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
+
+import org.jspecify.annotations.Nullable;
 
 import java.util.List;
 import java.util.Optional;
@@ -41,14 +44,18 @@ public final class GatewayService {
     private final AccessControl access;
     private final RequestResources resources;
     private final Class<? extends Channel> channelType;
+    private final @Nullable PeerEncryption encryption;
 
     /// @param channelType the Netty channel class for connections to other nodes
+    /// @param encryption secures those connections; null for plaintext
     public GatewayService(
             LeaderRouter router,
             Supplier<ClusterImage> image,
             AccessControl access,
             RequestResources resources,
-            Class<? extends Channel> channelType) {
+            Class<? extends Channel> channelType,
+            @Nullable PeerEncryption encryption) {
+        this.encryption = encryption;
         this.router = router;
         this.image = image;
         this.access = access;
@@ -76,6 +83,9 @@ public final class GatewayService {
                             nodeId,
                             broker.registration().internalEndpoint(),
                             new Bootstrap().group(loop).channel(channelType),
+                            encryption == null
+                                    ? null
+                                    : encryption.newHandler(OptionalInt.of(nodeId)),
                             greeting.apply(ContextHeader.encode(caller, StreamTimer.nowMs())));
                 });
     }

@@ -12,9 +12,12 @@ import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
+import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 
 import org.jspecify.annotations.Nullable;
 
@@ -67,21 +70,49 @@ final class PeerConnection extends ChannelInboundHandlerAdapter {
 
     /// Starts connecting. Requests are queued until the connection is established.
     ///
+    /// @param encryption the connection's TLS handler, or null for plaintext
     /// @param greeting the frame of the first request, whose response is ignored
-    PeerConnection(int nodeId, Endpoint address, Bootstrap bootstrap, List<ByteBuf> greeting) {
+    PeerConnection(
+            int nodeId,
+            Endpoint address,
+            Bootstrap bootstrap,
+            @Nullable ChannelHandler encryption,
+            List<ByteBuf> greeting) {
         this.nodeId = nodeId;
         var connecting =
                 bootstrap
                         .resolver(NonBlockingResolverGroup.INSTANCE)
                         .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
-                        .handler(this)
+                        .handler(encryption == null ? this : behind(encryption))
                         .connect(address.host(), address.port());
         channel = connecting.channel();
         // Without a file descriptor, the channel has no event loop and must not be used.
         isClosed = !channel.isRegistered();
-        connecting.addListener(done -> onConnected(done.isSuccess()));
+        // With TLS, no request can have reached the node before the end of the handshake.
+        connecting.addListener(
+                done -> {
+                    if (encryption == null || !done.isSuccess()) {
+                        onConnected(done.isSuccess());
+                    }
+                });
         // Cancelled at once, so that it does not keep an otherwise unused connection open.
         write(new Exchange<>(greeting, _ -> true, null, (_, _) -> true)).cancel(false);
+    }
+
+    private ChannelHandler behind(ChannelHandler encryption) {
+        return new ChannelInitializer<>() {
+            @Override
+            protected void initChannel(Channel connection) {
+                connection.pipeline().addLast(encryption, PeerConnection.this);
+            }
+        };
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+        if (event instanceof SslHandshakeCompletionEvent handshake) {
+            onConnected(handshake.isSuccess());
+        }
     }
 
     private void onConnected(boolean isSuccess) {
@@ -165,7 +196,9 @@ final class PeerConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-        if (isConnected && !(cause instanceof IOException)) {
+        // The TLS handler wraps its exceptions.
+        if (isConnected
+                && !(cause instanceof IOException || cause.getCause() instanceof IOException)) {
             var _ = InternalErrors.logAndConvert("a request relayed to node " + nodeId, cause);
         }
         close("the connection failed");

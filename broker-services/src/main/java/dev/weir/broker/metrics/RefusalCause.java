@@ -23,6 +23,7 @@ public enum RefusalCause {
     CERTIFICATE_EXPIRED("the peer's certificate has expired"),
     CERTIFICATE_NOT_YET_VALID("the peer's certificate is not valid yet"),
     CERTIFICATE_NOT_NODE("the peer's certificate is not a node's, which this listener requires"),
+    WRONG_NODE("the peer claims to be a node other than the one in its certificate"),
     INVALID_RECORD("the peer sent invalid TLS data after the handshake"),
     CONNECTION_LIMIT("too many connections are open (max.connections)"),
     ADDRESS_LIMIT("its address has too many connections (max.connections.per.ip)"),

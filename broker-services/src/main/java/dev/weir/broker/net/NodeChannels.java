@@ -13,10 +13,13 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.epoll.EpollChannelOption;
 
+import org.jspecify.annotations.Nullable;
+
 import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.function.IntFunction;
 
 /// Caches the gRPC channels to the internal listeners of other nodes, one per node and purpose,
@@ -41,6 +44,7 @@ public final class NodeChannels implements AutoCloseable {
 
     private final EventLoops loops;
     private final IntFunction<Optional<Endpoint>> addresses;
+    private final @Nullable PeerEncryption encryption;
     private final Map<Key, CachedChannel> channels = new HashMap<>();
     private boolean closed;
 
@@ -63,7 +67,12 @@ public final class NodeChannels implements AutoCloseable {
     /// @param loops the event loops for the connections; their owner closes them after this object
     /// @param addresses returns a node's internal endpoint, or empty if the node is not in the
     ///   metadata; called for each lookup
-    public NodeChannels(EventLoops loops, IntFunction<Optional<Endpoint>> addresses) {
+    /// @param encryption null for plaintext
+    public NodeChannels(
+            EventLoops loops,
+            IntFunction<Optional<Endpoint>> addresses,
+            @Nullable PeerEncryption encryption) {
+        this.encryption = encryption;
         this.loops = loops;
         this.addresses = addresses;
     }
@@ -78,9 +87,19 @@ public final class NodeChannels implements AutoCloseable {
                 .flatMap(endpoint -> channel(new Key(nodeId, purpose), endpoint));
     }
 
-    /// Opens an uncached channel to `address`. The caller must shut it down.
+    /// Opens an uncached channel to whichever node runs at `address`. The caller must shut it down.
     public ManagedChannel open(Endpoint address) {
-        return builder(address).build();
+        return builder(OptionalInt.empty(), address).build();
+    }
+
+    /// Opens an uncached channel to a known node. The caller must shut it down.
+    public ManagedChannel open(int nodeId, Endpoint address) {
+        return builder(OptionalInt.of(nodeId), address).build();
+    }
+
+    /// Returns the encryption of the connections, or null if they use plaintext.
+    public @Nullable PeerEncryption encryption() {
+        return encryption;
     }
 
     /// Returns a node's current internal address, or empty if the node is unknown.
@@ -110,7 +129,10 @@ public final class NodeChannels implements AutoCloseable {
                 // Shut down gracefully, so that in-flight calls can still finish.
                 cached.channel.shutdown();
             }
-            var channel = builder(address).eventLoopGroup(loops(key.purpose)).build();
+            var channel =
+                    builder(OptionalInt.of(key.nodeId), address)
+                            .eventLoopGroup(loops(key.purpose))
+                            .build();
             channels.put(key, new CachedChannel(address, channel));
             return Optional.of(channel);
         }
@@ -125,10 +147,14 @@ public final class NodeChannels implements AutoCloseable {
     }
 
     /// Uses `directExecutor`, so callbacks run on the event loops and must not block.
-    private NettyChannelBuilder builder(Endpoint address) {
+    private NettyChannelBuilder builder(OptionalInt nodeId, Endpoint address) {
+        var credentials =
+                encryption == null
+                        ? InsecureChannelCredentials.create()
+                        : EncryptingNegotiator.credentials(encryption, nodeId);
         var builder =
                 new NodeAddress(address.host(), address.port())
-                        .channelBuilder(LargeHttp2Frames.wrap(InsecureChannelCredentials.create()))
+                        .channelBuilder(LargeHttp2Frames.wrap(credentials))
                         .eventLoopGroup(loops.workers())
                         .channelType(loops.channelType(), InetSocketAddress.class)
                         .directExecutor()

@@ -3,6 +3,8 @@ package dev.weir.broker.net;
 
 import io.grpc.Channel;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Optional;
 
 /// Provides the gRPC channels over which this node forwards client requests to other nodes.
@@ -17,6 +19,11 @@ public interface PeerChannels {
     /// Returns the channel to a node's internal listener, or empty if the node is not in the
     /// metadata. Look it up for each call.
     Optional<Channel> channelTo(int nodeId);
+
+    /// Returns the encryption for other connections to internal listeners, or null for plaintext.
+    default @Nullable PeerEncryption encryption() {
+        return null;
+    }
 
     /// Returns whether the connection to a node that this node replicates from has just broken and
     /// has not been restored.

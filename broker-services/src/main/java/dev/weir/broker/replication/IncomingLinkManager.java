@@ -6,6 +6,7 @@ import com.google.rpc.Code;
 import com.google.rpc.ErrorInfo;
 
 import dev.weir.api.internal.v1.ReplicationServiceGrpc;
+import dev.weir.broker.net.SenderVerifier;
 import dev.weir.client.net.ConnectionActivity;
 
 import io.grpc.Metadata;
@@ -248,7 +249,8 @@ final class IncomingLinkManager {
             } else if (hello.toNodeId() != context.nodeId() || hello.nodeId() == hello.toNodeId()) {
                 reject("WRONG_NODE", "this is node " + context.nodeId());
             } else {
-                completeHandshake(hello);
+                SenderVerifier.check(hello.nodeId())
+                        .ifPresentOrElse(this::reject, () -> completeHandshake(hello));
             }
         }
 
@@ -270,6 +272,11 @@ final class IncomingLinkManager {
             } else {
                 out.request(1);
             }
+        }
+
+        private void reject(Status status) {
+            calls.remove(this);
+            fail(status.asException());
         }
 
         private void reject(String reason, String text) {

@@ -252,7 +252,7 @@ final class OutgoingLink {
 
         ConnectionAttempt(Endpoint address) {
             this.address = address;
-            this.channel = channels.open(address);
+            this.channel = channels.open(peer.node(), address);
             ClientCalls.asyncBidiStreamingCall(
                     connection.interceptCall(
                             ReplicationMethod.METHOD,

@@ -10,6 +10,7 @@ import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.metrics.RefusalCause;
 import dev.weir.broker.security.AuditEvent;
 import dev.weir.broker.security.AuditLog;
+import dev.weir.metadata.quorum.peer.QuorumTls;
 
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.NotSslRecordException;
@@ -59,19 +60,19 @@ public final class ServerTls {
     private final ConnectionRefusals refusals;
     private final AuditLog audit;
 
-    /// Creates the settings. The internal listener presents the certificate in `tls.dir`, and
-    /// requires a node's certificate unless it is open. The others present [NodeTls#clientFacing],
-    /// and accept clients with and without a certificate.
+    /// Creates the settings. The internal and quorum listeners present the certificate in
+    /// `tls.dir`, and require TLS 1.3 and a node's certificate. The others present
+    /// [NodeTls#clientFacing], and accept clients with and without a certificate.
     public ServerTls(
             NodeTls tls,
             BrokerConfig config,
             Listener listener,
             NodeMetrics metrics,
             AuditLog audit) {
-        boolean isInternal = listener == Listener.INTERNAL;
+        this.isNodeRequired = listener == Listener.INTERNAL || listener == Listener.QUORUM;
         this.identity =
-                new KeyManager[] {(isInternal ? tls.node() : tls.clientFacing()).keyManager()};
-        this.isNodeRequired = isInternal && !config.isOpen(listener);
+                new KeyManager[] {(isNodeRequired ? tls.node() : tls.clientFacing()).keyManager()};
+
         this.verifier =
                 new TrustManager[] {
                     new PeerCertificateVerifier(tls.node().trustManager(), isNodeRequired)
@@ -89,12 +90,13 @@ public final class ServerTls {
         return new ServerHttpsConfigurator(this);
     }
 
-    ConnectionRefusals refusals() {
+    /// Returns the recorder of this listener's refused connections.
+    public ConnectionRefusals refusals() {
         return refusals;
     }
 
     /// Returns the engine for a new connection, which uses the current certificates.
-    SSLEngine newEngine() {
+    public SSLEngine newEngine() {
         try {
             var context = SSLContext.getInstance("TLS");
             context.init(identity, verifier, RANDOM);
@@ -119,6 +121,7 @@ public final class ServerTls {
         var parameters = new SSLParameters(CIPHER_SUITES, PROTOCOLS);
         parameters.setUseCipherSuitesOrder(true);
         if (isNodeRequired) {
+            parameters.setProtocols(new String[] {QuorumTls.PROTOCOL});
             parameters.setNeedClientAuth(true);
         } else {
             parameters.setWantClientAuth(true);
@@ -127,7 +130,7 @@ public final class ServerTls {
     }
 
     /// Counts and logs a failed handshake. A rejected certificate is also a failed login.
-    void onHandshakeFailed(Throwable failure, InetSocketAddress peer) {
+    public void onHandshakeFailed(Throwable failure, InetSocketAddress peer) {
         var cause = RefusalCause.CLOSED_BY_PEER;
         var detail = "";
         for (var each = failure; each != null; each = each.getCause()) {

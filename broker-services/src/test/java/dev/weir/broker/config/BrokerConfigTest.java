@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 
 /// Tests how [BrokerConfig] parses and validates configuration files, and checks that
@@ -189,6 +190,20 @@ class BrokerConfigTest {
 
         Files.writeString(file, open + "insecure.listeners=true\n");
         assertThat(BrokerConfig.load(file).exposedListeners()).containsExactly(Listener.CLIENT);
+    }
+
+    @Test
+    void rejectsPlaintextPeerConnectionsThatContradictOtherSettings() throws IOException {
+        var plaintextPeers = MINIMAL + "insecure.peer.connections=true\n";
+
+        assertRejected(plaintextPeers).contains("no effect without tls.dir");
+        for (var open : List.of("false", "client,internal", "client,quorum")) {
+            assertRejected(plaintextPeers + "tls.dir=tls\ninsecure.listeners=" + open + "\n")
+                    .contains("add internal and quorum to insecure.listeners");
+        }
+        Files.writeString(
+                file, plaintextPeers + "tls.dir=tls\ninsecure.listeners=internal,quorum\n");
+        assertThat(BrokerConfig.load(file).isOpen(Listener.CLIENT)).isFalse();
     }
 
     @ParameterizedTest

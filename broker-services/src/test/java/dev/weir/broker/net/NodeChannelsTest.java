@@ -27,7 +27,7 @@ class NodeChannelsTest {
     private final Map<Integer, Endpoint> addresses = new ConcurrentHashMap<>();
     private final EventLoops loops = EventLoops.start(1);
     private final NodeChannels channels =
-            new NodeChannels(loops, node -> Optional.ofNullable(addresses.get(node)));
+            new NodeChannels(loops, node -> Optional.ofNullable(addresses.get(node)), null);
 
     @AfterEach
     void close() {

@@ -96,7 +96,13 @@ public final class MetadataQuorum implements AutoCloseable {
         var appliedOffset = history.latestOffset();
         MicrometerMetricRegistries.route(directory.identity().peerId(), config.meters());
         try {
-            gate = new VoterAdmissionGate(directory, publisher::image, history::imageAt, halt);
+            gate =
+                    new VoterAdmissionGate(
+                            directory,
+                            config.connections(),
+                            publisher::image,
+                            history::imageAt,
+                            halt);
             gate.addresses().configure(RaftPeerIds.addresses(config.voters()));
             log =
                     RatisMetadataLog.start(

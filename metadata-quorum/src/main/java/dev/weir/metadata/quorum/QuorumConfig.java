@@ -2,6 +2,7 @@
 package dev.weir.metadata.quorum;
 
 import dev.weir.metadata.controller.core.ControllerSettings;
+import dev.weir.metadata.quorum.peer.VoterConnections;
 
 import io.micrometer.core.instrument.MeterRegistry;
 
@@ -23,6 +24,7 @@ import java.util.UUID;
 /// @param meters the registry for Ratis metrics
 /// @param isJoining whether a member without a log waits to be added to an existing quorum,
 ///   regardless of `voters`
+/// @param connections the security of the listener and of the connections to other voters
 public record QuorumConfig(
         Path directory,
         int nodeId,
@@ -31,7 +33,8 @@ public record QuorumConfig(
         List<Voter> voters,
         Tuning tuning,
         MeterRegistry meters,
-        boolean isJoining) {
+        boolean isJoining,
+        VoterConnections connections) {
 
     public QuorumConfig {
         voters = List.copyOf(voters);

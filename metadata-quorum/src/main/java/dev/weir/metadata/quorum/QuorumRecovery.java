@@ -8,6 +8,7 @@ import dev.weir.metadata.identity.DirectoryIdentity;
 import dev.weir.metadata.identity.MetadataDirectory;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.quorum.peer.SupersededMarker;
+import dev.weir.metadata.quorum.peer.VoterConnections;
 import dev.weir.metadata.quorum.peer.VoterIntegrityFile;
 import dev.weir.metadata.quorum.peer.VoterProbe;
 import dev.weir.metadata.quorum.peer.core.RaftLogPosition;
@@ -91,7 +92,7 @@ public final class QuorumRecovery implements AutoCloseable {
     /// @throws QuorumException.RecoveryRefused if the node has no metadata or was removed, the
     ///   quorum is not lost, or another node is the better choice
     /// @throws dev.weir.metadata.MetadataException if the log is corrupt or superseded
-    public Plan plan(Map<Integer, Endpoint> configured) {
+    public Plan plan(Map<Integer, Endpoint> configured, VoterConnections connections) {
         if (RecoveryStaging.isPending(directory.path())) {
             return new Plan.Interrupted();
         }
@@ -117,7 +118,8 @@ public final class QuorumRecovery implements AutoCloseable {
         }
         var running = new HashMap<RaftPeer, RaftState>();
         for (var voter : others) {
-            call(voter, configured, log.last()).ifPresent(state -> running.put(voter, state));
+            call(connections, voter, configured, log.last())
+                    .ifPresent(state -> running.put(voter, state));
         }
         var runningVoters =
                 others.stream().filter(running::containsKey).map(RaftPeerIds::voter).toList();
@@ -163,7 +165,10 @@ public final class QuorumRecovery implements AutoCloseable {
 
     /// Returns the state of a voter, or empty if it does not respond at any of its addresses.
     private Optional<RaftState> call(
-            RaftPeer voter, Map<Integer, Endpoint> configured, RaftLogPosition last) {
+            VoterConnections connections,
+            RaftPeer voter,
+            Map<Integer, Endpoint> configured,
+            RaftLogPosition last) {
         VoterNameResolverProvider.register();
         var addresses = new LinkedHashSet<>(List.of(voter.getAddress()));
         Optional.ofNullable(configured.get(RaftPeerIds.nodeId(voter.getId())))
@@ -172,7 +177,7 @@ public final class QuorumRecovery implements AutoCloseable {
                                 addresses.add(
                                         RaftPeerIds.address(endpoint.host(), endpoint.port())));
         for (var address : addresses) {
-            var result = VoterProbe.call(voter.getId().toString(), address);
+            var result = VoterProbe.call(connections, voter.getId().toString(), address);
             if (result instanceof VoterProbe.Result.Running(var state)) {
                 return Optional.of(state);
             }

@@ -22,6 +22,7 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.jspecify.annotations.Nullable;
 
 import java.util.EnumSet;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /// A gRPC interceptor for the quorum port that accepts only voter-to-voter calls, and only Raft
@@ -34,7 +35,8 @@ import java.util.function.Consumer;
 /// Ratis does not check the recipient of a Raft message either. A voter listed under another
 /// voter's address would respond for both and be counted twice.
 ///
-/// Votes, entries and snapshots must also pass the [VoterAdmissionGate].
+/// With TLS, the sender of a message must be the node in the connection's certificate. Votes,
+/// entries and snapshots must also pass the [VoterAdmissionGate].
 final class RaftRpcInterceptor implements GrpcServices.Customizer, ServerInterceptor {
 
     private static final String VOTERS_SERVICE = "ratis.grpc.RaftServerProtocolService";
@@ -71,6 +73,7 @@ final class RaftRpcInterceptor implements GrpcServices.Customizer, ServerInterce
     @Override
     public NettyServerBuilder customize(
             NettyServerBuilder builder, EnumSet<GrpcServices.Type> types) {
+        gate.connections().configure(builder);
         return builder.addService(gate.service()).intercept(this);
     }
 
@@ -112,6 +115,15 @@ final class RaftRpcInterceptor implements GrpcServices.Customizer, ServerInterce
                 return;
             }
             var header = header(message);
+            var refusal =
+                    header == null
+                            ? Optional.<Status>empty()
+                            : gate.connections()
+                                    .checkSender(call, header.getRequestorId().toStringUtf8());
+            if (refusal.isPresent()) {
+                reject(refusal.get());
+                return;
+            }
             if (message instanceof AppendEntriesRequestProto && appender == null) {
                 appender = header == null ? null : RaftPeerId.valueOf(header.getRequestorId());
             }
@@ -138,8 +150,12 @@ final class RaftRpcInterceptor implements GrpcServices.Customizer, ServerInterce
         }
 
         private void reject(String reason) {
+            reject(Status.FAILED_PRECONDITION.withDescription(reason));
+        }
+
+        private void reject(Status status) {
             isEnded = true;
-            call.close(Status.FAILED_PRECONDITION.withDescription(reason), new Metadata());
+            call.close(status, new Metadata());
             super.onCancel();
         }
 

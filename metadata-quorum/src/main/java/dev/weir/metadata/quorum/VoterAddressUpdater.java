@@ -131,7 +131,7 @@ final class VoterAddressUpdater {
     private boolean isVerified(RaftPeer voter, String address) {
         var id = voter.getId().toString();
         if (voter.getId().equals(log.peerId())) {
-            boolean isRunning = VoterProbe.isRunning(id, address);
+            boolean isRunning = isRunning(id, address);
             if (!isRunning && ownProbes.onFailure(nowMs())) {
                 LOG.warn(
                         "This voter does not respond at {}, its address in quorum.voters, so the"
@@ -142,12 +142,15 @@ final class VoterAddressUpdater {
             return isRunning;
         }
         var inUse = gate.addresses().inUse(id, voter.getAddress());
-        if (inUse.equals(address)
-                || (!VoterProbe.isRunning(id, inUse) && VoterProbe.isRunning(id, address))) {
+        if (inUse.equals(address) || (!isRunning(id, inUse) && isRunning(id, address))) {
             return true;
         }
         gate.addresses().dismiss(id, address);
         return false;
+    }
+
+    private boolean isRunning(String voter, String address) {
+        return VoterProbe.isRunning(gate.connections(), voter, address);
     }
 
     private boolean setVoters(

@@ -7,6 +7,7 @@ import dev.weir.metadata.history.ImageLookupResult;
 import dev.weir.metadata.identity.MetadataDirectory;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.quorum.peer.VoterAdmissionGate;
+import dev.weir.metadata.quorum.peer.VoterConnections;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -29,6 +30,7 @@ final class QuorumConfigFixtures {
     static VoterAdmissionGate gate(MetadataDirectory directory, HaltCallback halt) {
         return new VoterAdmissionGate(
                 directory,
+                VoterConnections.PLAINTEXT,
                 () -> ClusterImage.EMPTY,
                 _ -> new ImageLookupResult.Unavailable(0, 0),
                 halt);
@@ -51,7 +53,8 @@ final class QuorumConfigFixtures {
                 List.of(),
                 tuning(QuorumConfig.SnapshotConfig.DEFAULT),
                 meters,
-                false);
+                false,
+                VoterConnections.PLAINTEXT);
     }
 
     static QuorumConfig.Tuning tuning(QuorumConfig.SnapshotConfig snapshots) {
@@ -79,7 +82,8 @@ final class QuorumConfigFixtures {
                 config.voters(),
                 tuning,
                 config.meters(),
-                false);
+                false,
+                VoterConnections.PLAINTEXT);
     }
 
     /// Returns a copy of `config` with the given voters.
@@ -92,7 +96,8 @@ final class QuorumConfigFixtures {
                 voters,
                 config.tuning(),
                 config.meters(),
-                false);
+                false,
+                VoterConnections.PLAINTEXT);
     }
 
     /// Returns a copy of `config` with the given expected cluster ID.
@@ -105,6 +110,7 @@ final class QuorumConfigFixtures {
                 config.voters(),
                 config.tuning(),
                 config.meters(),
-                false);
+                false,
+                VoterConnections.PLAINTEXT);
     }
 }

@@ -10,6 +10,7 @@ import dev.weir.metadata.controller.core.ControllerCommand.AddVoter;
 import dev.weir.metadata.identity.MetadataDirectory;
 import dev.weir.metadata.image.RecoveryEpoch;
 import dev.weir.metadata.quorum.QuorumRecovery.Plan;
+import dev.weir.metadata.quorum.peer.VoterConnections;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -162,7 +163,7 @@ class QuorumRecoveryTest {
         startAndCommit(3, "1");
         List.of(1, 2, 3).forEach(cluster::stop);
         try (var recovery = QuorumRecovery.open(cluster.directory(1), 1)) {
-            var plan = recovery.plan(Map.of());
+            var plan = recovery.plan(Map.of(), VoterConnections.PLAINTEXT);
             cluster.start(2);
             cluster.start(3);
             commitOnAll("2");
@@ -207,7 +208,7 @@ class QuorumRecoveryTest {
 
     private Plan recover(int nodeId, Runnable afterStep) {
         try (var recovery = new QuorumRecovery(cluster.directory(nodeId), nodeId, afterStep)) {
-            var plan = recovery.plan(Map.of());
+            var plan = recovery.plan(Map.of(), VoterConnections.PLAINTEXT);
             recovery.execute(plan, cluster.voter(nodeId).endpoint(), backup(nodeId));
             return plan;
         }

@@ -32,6 +32,7 @@ public final class HealthEvaluator {
                     HealthCode.NODE_DOWN,
                     HealthCode.NODE_UNREACHABLE,
                     HealthCode.NODE_STALLED,
+                    HealthCode.PEER_TLS_FAILED,
                     HealthCode.PARTITIONS_UNDER_REPLICATED);
 
     /// The findings that are not `BROKEN` but may make some requests fail or wait.

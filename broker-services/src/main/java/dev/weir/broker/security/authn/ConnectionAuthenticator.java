@@ -70,7 +70,14 @@ public final class ConnectionAuthenticator {
 
     private static LoginResult loginOf(X509Certificate certificate) {
         long expiresAtMs = certificate.getNotAfter().toInstant().toEpochMilli();
+        // Only the node itself may act as that node, also after another one has forwarded the
+        // request.
         return CertificateIdentity.of(certificate)
+                .map(
+                        found ->
+                                found instanceof Principal.Node
+                                        ? new Principal.SuperUser(found.name())
+                                        : found)
                 .<LoginResult>map(
                         principal -> new Login(principal, Mechanism.CERTIFICATE, expiresAtMs, null))
                 .orElseGet(() -> new Rejected(LoginFailure.INVALID_CERTIFICATE));

@@ -81,6 +81,25 @@ public sealed interface ControllerCommand {
         }
     }
 
+    /// Returns the node that reports its own state with this command, and is therefore the only one
+    /// that may send it. Empty for commands that any node may send, such as those of clients.
+    default Optional<Integer> sender() {
+        return switch (this) {
+            case Attributed(var command, _) -> command.sender();
+            case RegisterBroker command -> Optional.of(command.nodeId());
+            case StartShutdown command -> Optional.of(command.nodeId());
+            case AllocateProducerIds command -> Optional.of(command.nodeId());
+            case AlterPartition command -> Optional.of(command.leaderId());
+            case ConfirmFsync command -> Optional.of(command.leaderId());
+            case ReportIncompleteLeader command -> Optional.of(command.nodeId());
+            case ReportLogEnds command -> Optional.of(command.nodeId());
+            case ReportFaultyReplicas command -> Optional.of(command.nodeId());
+            case ReportFileConfigs command -> Optional.of(command.nodeId());
+            case ReportFailedDirectory command -> Optional.of(command.nodeId());
+            default -> Optional.empty();
+        };
+    }
+
     /// Returns the author of the command, or empty if a node issued it on its own behalf.
     default Optional<MetadataChangeAuthor> requestedBy() {
         return this instanceof Attributed(_, var author) ? Optional.of(author) : Optional.empty();

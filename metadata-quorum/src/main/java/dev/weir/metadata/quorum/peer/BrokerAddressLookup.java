@@ -33,13 +33,16 @@ public final class BrokerAddressLookup {
     /// @param quorumAddress `HOST:PORT`
     /// @return a future of addresses as `HOST:PORT`; none if the call fails or the voter belongs to
     ///   another cluster
-    public static CompletableFuture<List<String>> call(String quorumAddress, UUID clusterId) {
+    public static CompletableFuture<List<String>> call(
+            VoterConnections connections, String quorumAddress, UUID clusterId) {
         return CompletableFuture.supplyAsync(
-                () -> callAndWait(quorumAddress, clusterId), Thread::startVirtualThread);
+                () -> callAndWait(connections, quorumAddress, clusterId),
+                Thread::startVirtualThread);
     }
 
-    private static List<String> callAndWait(String quorumAddress, UUID clusterId) {
-        var channel = VoterStatusClient.open(quorumAddress);
+    private static List<String> callAndWait(
+            VoterConnections connections, String quorumAddress, UUID clusterId) {
+        var channel = connections.open(quorumAddress);
         try {
             return ClientCalls.blockingUnaryCall(
                             channel,

@@ -29,12 +29,14 @@ public final class DuplicateVoterDetector implements AutoCloseable {
     private record Call(String host, long timeNs) {}
 
     private final String self;
+    private final VoterConnections connections;
     private volatile @Nullable VoterStatusClient caller;
     private volatile @Nullable String originalAddress;
     private volatile @Nullable Call lastCall;
     private volatile boolean isUnchecked;
 
-    DuplicateVoterDetector(String self) {
+    DuplicateVoterDetector(String self, VoterConnections connections) {
+        this.connections = connections;
         this.self = self;
     }
 
@@ -44,6 +46,7 @@ public final class DuplicateVoterDetector implements AutoCloseable {
         var request = VoterStatusRequest.newBuilder().setCaller(self).setTarget(voter).build();
         var started =
                 new VoterStatusClient(
+                        connections,
                         address,
                         client -> {
                             boolean isAdded = isVoter.getAsBoolean();

@@ -4,6 +4,7 @@ package dev.weir.metadata.quorum.peer;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcFactory;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
@@ -58,16 +59,20 @@ public final class GatedRaftTransport implements RpcType {
     private static final class Factory extends GrpcFactory {
 
         private final VoterAdmissionGate gate;
+        private final GrpcServices.Customizer customizer;
         private volatile @Nullable GrpcServicesImpl transport;
 
         Factory(Parameters parameters) {
             super(parameters);
+            this.customizer = GrpcConfigKeys.Server.servicesCustomizer(parameters);
             this.gate = parameters.getNonNull(GATE_KEY, VoterAdmissionGate.class);
         }
 
         @Override
         public GrpcServices newRaftServerRpc(RaftServer server) {
-            transport = (GrpcServicesImpl) super.newRaftServerRpc(server);
+            var builder = GrpcServicesImpl.newBuilder().setServer(server).setCustomizer(customizer);
+            gate.connections().configure(builder, gate.addresses());
+            transport = builder.build();
             gate.addresses()
                     .setChangeListener(
                             (peer, address) ->

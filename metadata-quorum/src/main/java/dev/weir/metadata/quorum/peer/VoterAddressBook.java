@@ -22,12 +22,15 @@ import java.util.function.BiConsumer;
 public final class VoterAddressBook {
     private static final Logger LOG = LoggerFactory.getLogger(VoterAddressBook.class);
 
+    private final VoterConnections connections;
     private final Map<String, String> inUse = new ConcurrentHashMap<>();
     private final Map<String, String> announced = new ConcurrentHashMap<>();
     private volatile Map<Integer, String> configured = Map.of();
     private volatile BiConsumer<String, String> changeListener = (_, _) -> {};
 
-    VoterAddressBook() {}
+    VoterAddressBook(VoterConnections connections) {
+        this.connections = connections;
+    }
 
     /// Sets the addresses from `quorum.voters`, by node id. Call it before the Raft server starts.
     public void configure(Map<Integer, String> addresses) {
@@ -47,6 +50,23 @@ public final class VoterAddressBook {
     /// Returns the address at which the voter is called, or `fallback` if Ratis does not know it.
     public String inUse(String voter, String fallback) {
         return inUse.getOrDefault(voter, fallback);
+    }
+
+    /// Returns whether a voter with this node id is called at the given address.
+    ///
+    /// @param host a host name or IP address; an IPv6 address may be in brackets
+    boolean isCalledAt(int nodeId, String host, int port) {
+        var address = withoutBrackets(host + ":" + port);
+        return inUse.entrySet().stream()
+                .anyMatch(
+                        voter ->
+                                VoterConnections.isPeerIdOf(nodeId, voter.getKey())
+                                        && withoutBrackets(voter.getValue())
+                                                .equalsIgnoreCase(address));
+    }
+
+    private static String withoutBrackets(String address) {
+        return address.replace("[", "").replace("]", "");
     }
 
     /// Notes an address that is being passed to Ratis, which keeps the first one for each voter.
@@ -70,7 +90,7 @@ public final class VoterAddressBook {
         configured(voter).ifPresent(others::add);
         others.remove(failed);
         for (var address : others) {
-            if (VoterProbe.isRunning(voter, address)) {
+            if (VoterProbe.isRunning(connections, voter, address)) {
                 LOG.info(
                         "Voter {} responds at {} instead of {}",
                         VoterAdmissionMessages.nodeId(voter),

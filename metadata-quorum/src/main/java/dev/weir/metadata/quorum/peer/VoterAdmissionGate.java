@@ -84,7 +84,8 @@ public final class VoterAdmissionGate implements AutoCloseable {
     /// Must not be called while this object's monitor is held.
     private final VoterIntegrityWriter writer;
 
-    private final VoterAddressBook addresses = new VoterAddressBook();
+    private final VoterConnections connections;
+    private final VoterAddressBook addresses;
 
     /// The Ratis state of each follower from this voter's most recent leadership.
     private final Map<String, FollowerInfo> followers = new ConcurrentHashMap<>();
@@ -109,6 +110,7 @@ public final class VoterAdmissionGate implements AutoCloseable {
     /// @throws QuorumException.Io if the persisted state cannot be read
     public VoterAdmissionGate(
             MetadataDirectory directory,
+            VoterConnections connections,
             Supplier<ClusterImage> image,
             LongFunction<ImageLookupResult> history,
             HaltCallback halt) {
@@ -120,7 +122,9 @@ public final class VoterAdmissionGate implements AutoCloseable {
         this.halt = halt;
         file = new VoterIntegrityFile(directory.path());
         discarded = new EmptyLogElectionGuard(directory.path());
-        duplicates = new DuplicateVoterDetector(self);
+        this.connections = connections;
+        addresses = new VoterAddressBook(connections);
+        duplicates = new DuplicateVoterDetector(self, connections);
         var persisted = file.read();
         var unknown = new RaftState(0, false, RaftLogPosition.NONE, -1, new TreeMap<>());
         admission = new VoterAdmission(self, start, persisted, unknown);
@@ -178,6 +182,7 @@ public final class VoterAdmissionGate implements AutoCloseable {
                     if (!callers.containsKey(peer)) {
                         var caller =
                                 new VoterStatusClient(
+                                        connections,
                                         () -> addresses.inUse(peer, address),
                                         client -> exchange(local, peer, client));
                         callers.put(peer, caller);
@@ -208,6 +213,11 @@ public final class VoterAdmissionGate implements AutoCloseable {
     public synchronized void onSilent(String peer) {
         Optional.ofNullable(callers.get(peer))
                 .ifPresent(VoterStatusClient::requestExchangeIfSettled);
+    }
+
+    /// Returns the security of this voter's connections.
+    public VoterConnections connections() {
+        return connections;
     }
 
     /// Returns the addresses at which this voter calls the others.
@@ -242,6 +252,15 @@ public final class VoterAdmissionGate implements AutoCloseable {
         var from = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
         return ServerCalls.<VoterStatusRequest, VoterStatusResponse>asyncUnaryCall(
                         (request, observer) -> {
+                            // A probe names no caller.
+                            var refusal =
+                                    request.getCaller().isEmpty()
+                                            ? Optional.<Status>empty()
+                                            : connections.checkSender(call, request.getCaller());
+                            if (refusal.isPresent()) {
+                                observer.onError(refusal.get().asException());
+                                return;
+                            }
                             if (request.getTarget().equals(self)) {
                                 duplicates.onCalled(request.getCaller(), from);
                                 addresses.onAnnounced(

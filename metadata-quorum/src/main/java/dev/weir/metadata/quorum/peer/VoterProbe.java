@@ -47,19 +47,21 @@ public final class VoterProbe {
     ///
     /// @param voter its peer id
     /// @param address a quorum address, `host:port`
-    public static Result call(String voter, String address) {
+    public static Result call(VoterConnections connections, String voter, String address) {
         try {
             var request = VoterStatusRequest.newBuilder().setTarget(voter).build();
             return new Result.Running(
-                    VoterStatusCodec.decode(VoterStatusClient.callOnce(address, request)).raft());
+                    VoterStatusCodec.decode(
+                                    VoterStatusClient.callOnce(connections, address, request))
+                            .raft());
         } catch (StatusRuntimeException | IllegalArgumentException e) {
             return ofFailure(e);
         }
     }
 
     /// Returns whether a voter responds at an address. Blocks for at most three seconds.
-    public static boolean isRunning(String voter, String address) {
-        return call(voter, address) instanceof Result.Running;
+    public static boolean isRunning(VoterConnections connections, String voter, String address) {
+        return call(connections, voter, address) instanceof Result.Running;
     }
 
     /// Returns the trailers with which a node identifies itself when it rejects a status call.

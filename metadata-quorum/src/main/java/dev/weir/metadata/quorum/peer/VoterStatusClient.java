@@ -9,8 +9,6 @@ import org.apache.ratis.thirdparty.io.grpc.ConnectivityState;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
-import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
-import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
 import org.jspecify.annotations.Nullable;
 
 import java.util.Optional;
@@ -44,6 +42,7 @@ final class VoterStatusClient implements AutoCloseable {
         FAILED
     }
 
+    private final VoterConnections connections;
     private final Supplier<String> address;
     private final Function<VoterStatusClient, Outcome> exchange;
     private final Semaphore wakeUp = new Semaphore(0);
@@ -70,12 +69,19 @@ final class VoterStatusClient implements AutoCloseable {
     ///
     /// @param address the voter's quorum address, `host:port`
     /// @param exchange performs one exchange through [#call]; must not throw
-    VoterStatusClient(String address, Function<VoterStatusClient, Outcome> exchange) {
-        this(() -> address, exchange);
+    VoterStatusClient(
+            VoterConnections connections,
+            String address,
+            Function<VoterStatusClient, Outcome> exchange) {
+        this(connections, () -> address, exchange);
     }
 
     /// Creates a client for a voter whose address may change between calls.
-    VoterStatusClient(Supplier<String> address, Function<VoterStatusClient, Outcome> exchange) {
+    VoterStatusClient(
+            VoterConnections connections,
+            Supplier<String> address,
+            Function<VoterStatusClient, Outcome> exchange) {
+        this.connections = connections;
         this.address = address;
         this.exchange = exchange;
     }
@@ -117,11 +123,11 @@ final class VoterStatusClient implements AutoCloseable {
         if (channel == null || !current.equals(calledAddress)) {
             Optional.ofNullable(channel).ifPresent(ManagedChannel::shutdownNow);
             calledAddress = current;
-            channel = open(current);
+            channel = connections.open(current);
         }
         boolean hasFailed = true;
         try {
-            var response = call(channel, request);
+            var response = call(connections, channel, request);
             hasFailed = false;
             expiredCalls = 0;
             return response;
@@ -143,28 +149,20 @@ final class VoterStatusClient implements AutoCloseable {
     /// Makes one call on a connection of its own.
     ///
     /// @throws StatusRuntimeException if the call fails
-    static VoterStatusResponse callOnce(String address, VoterStatusRequest request) {
-        var channel = open(address);
+    static VoterStatusResponse callOnce(
+            VoterConnections connections, String address, VoterStatusRequest request) {
+        var channel = connections.open(address);
         try {
-            return call(channel, request);
+            return call(connections, channel, request);
         } finally {
             channel.shutdownNow();
         }
     }
 
-    /// Opens a channel to a quorum address. The caller must shut it down.
-    static ManagedChannel open(String address) {
-        return NettyChannelBuilder.forTarget(address)
-                .proxyDetector(_ -> null)
-                .usePlaintext()
-                .disableRetry()
-                .build();
-    }
-
-    private static VoterStatusResponse call(ManagedChannel channel, VoterStatusRequest request) {
+    private static VoterStatusResponse call(
+            VoterConnections connections, ManagedChannel channel, VoterStatusRequest request) {
         var options = CallOptions.DEFAULT.withDeadlineAfter(CALL_TIMEOUT_MS, TimeUnit.MILLISECONDS);
-        return ClientCalls.blockingUnaryCall(
-                channel, VoterStatusCodec.GET_STATUS, options, request);
+        return connections.getStatus(channel, options, request);
     }
 
     /// Returns the address of the last call. Only for the exchange function.

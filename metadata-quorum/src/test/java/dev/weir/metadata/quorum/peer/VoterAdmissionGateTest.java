@@ -143,6 +143,7 @@ class VoterAdmissionGateTest {
             var isSlow = new CompletableFuture<Boolean>();
             try (var caller =
                     new VoterStatusClient(
+                            VoterConnections.PLAINTEXT,
                             "127.0.0.1:" + silent.getLocalPort(),
                             client -> {
                                 var _ =
@@ -204,6 +205,7 @@ class VoterAdmissionGateTest {
         gate =
                 new VoterAdmissionGate(
                         directory,
+                        VoterConnections.PLAINTEXT,
                         image,
                         _ -> new ImageLookupResult.Unavailable(0, 0),
                         (_, _) -> {});
