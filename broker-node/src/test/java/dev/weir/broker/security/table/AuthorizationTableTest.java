@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security.table;
 
+import org.junit.jupiter.api.Tag;
 import static dev.weir.broker.security.table.SecretTopicCluster.ADMIN;
 import static dev.weir.broker.security.table.SecretTopicCluster.OPEN;
 import static dev.weir.broker.security.table.SecretTopicCluster.SECRET;
@@ -130,7 +131,8 @@ class AuthorizationTableTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> requiredPermissionsAreSufficientAndNecessary() {
+    @Tag("long")
+Stream<DynamicTest> requiredPermissionsAreSufficientAndNecessary() {
         return Requirements.all().stream()
                 .map(each -> dynamicTest(each.api() + " " + each.variant(), () -> check(each)));
     }
