@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.security;
 
-import java.util.Comparator;
 
 /// An ACL binding with Kafka's model: it allows or denies one operation on some resources to a
 /// principal at a host. Ordered by principal, resource and operation.
@@ -30,16 +29,6 @@ public record Acl(
     /// The resource name of the cluster, as in Kafka.
     public static final String CLUSTER_NAME = "kafka-cluster";
 
-    /// The authorizer searches in this order.
-    private static final Comparator<Acl> ORDER =
-            Comparator.comparing(Acl::principal)
-                    .thenComparing(Acl::resourceType)
-                    .thenComparing(Acl::resourceName)
-                    .thenComparing(Acl::patternType)
-                    .thenComparing(Acl::operation)
-                    .thenComparing(Acl::host)
-                    .thenComparing(Acl::permission);
-
     /// Returns whether the resource pattern covers the resource `name` of the ACL's type.
     public boolean covers(String name) {
         return switch (patternType) {
@@ -54,8 +43,16 @@ public record Acl(
                 resourceType, patternType, resourceName, principal, other, operation, permission);
     }
 
+    /// The authorizer searches in this order for every request. A chain of comparators would be
+    /// several times slower.
     @Override
     public int compareTo(Acl other) {
-        return ORDER.compare(this, other);
+        int order = principal.compareTo(other.principal);
+        order = order != 0 ? order : resourceType.compareTo(other.resourceType);
+        order = order != 0 ? order : resourceName.compareTo(other.resourceName);
+        order = order != 0 ? order : patternType.compareTo(other.patternType);
+        order = order != 0 ? order : operation.compareTo(other.operation);
+        order = order != 0 ? order : host.compareTo(other.host);
+        return order != 0 ? order : permission.compareTo(other.permission);
     }
 }
