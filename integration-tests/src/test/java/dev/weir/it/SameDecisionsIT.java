@@ -124,7 +124,7 @@ class SameDecisionsIT {
                 .contains("Completed updating config for user alice");
         acls(
                 "--add --allow-principal User:alice --producer --topic orders"
-                    + " --resource-pattern-type prefixed");
+                        + " --resource-pattern-type prefixed");
         acls("--add --deny-principal User:* --operation Write --topic orders-audit");
         weir("acl", "grant", "alice", "--read", "prices");
         weir("acl", "grant", "alice", "--write", "remote", "--host", "192.0.2.1");
@@ -171,12 +171,12 @@ class SameDecisionsIT {
         assertThat(weir("acl", "list")).contains("bob", "billing");
         acls(
                 "--remove --force --allow-principal User:bob --consumer --topic prices --group"
-                    + " billing");
+                        + " billing");
         assertThat(weir("acl", "list")).doesNotContain("bob");
 
         users(
                 "--alter --entity-name bob --add-config"
-                    + " SCRAM-SHA-256=[iterations=8192,password=x],SCRAM-SHA-512=[password=x]");
+                        + " SCRAM-SHA-256=[iterations=8192,password=x],SCRAM-SHA-512=[password=x]");
         assertThat(users("--describe"))
                 .contains(
                         "'bob' are SCRAM-SHA-256=iterations=8192, SCRAM-SHA-512=iterations=4096",
@@ -201,7 +201,7 @@ class SameDecisionsIT {
         config.put(
                 "sasl.jaas.config",
                 "org.apache.kafka.common.security.scram.ScramLoginModule required username=alice"
-                    + " password=\""
+                        + " password=\""
                         + PASSWORD
                         + "\";");
         checkKafkaProducer(node, config);
@@ -274,7 +274,6 @@ class SameDecisionsIT {
     }
 
     @Test
-    
     void pythonStub() throws Exception {
         check(
                 topic ->
@@ -291,7 +290,6 @@ class SameDecisionsIT {
     }
 
     @ParameterizedTest
-    
     @ValueSource(ints = {1, GATEWAY})
     void kcat(int node) throws Exception {
         var record = Files.writeString(files.resolve("record"), "a");

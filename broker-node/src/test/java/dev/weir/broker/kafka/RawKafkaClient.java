@@ -42,7 +42,7 @@ public final class RawKafkaClient implements AutoCloseable {
     }
 
     /// Uses a socket that is already connected, for example with TLS.
-    RawKafkaClient(Socket socket) throws IOException {
+    public RawKafkaClient(Socket socket) throws IOException {
         this.socket = socket;
         socket.setSoTimeout(TIMEOUT_MS);
         socket.setTcpNoDelay(true);

@@ -48,20 +48,21 @@ final class AclCluster implements AutoCloseable {
         nodes.startAll();
         var profile = authority.superUser(directory.resolve("admin"));
         admin = Admin.create(kafkaConfig(profile, 1));
+        stubs =
+                IntStream.rangeClosed(1, 3)
+                        .mapToObj(id -> MetadataServiceGrpc.newBlockingStub(channel(profile, id)))
+                        .toList();
+    }
+
+    /// Opens a channel, which the caller must shut down.
+    ManagedChannel channel(Path profile, int nodeId) {
         var files = new ReloadingTls(profile, _ -> {});
         var credentials =
                 TlsChannelCredentials.newBuilder()
                         .keyManager(files.keyManager())
                         .trustManager(files.trustManager())
                         .build();
-        stubs =
-                IntStream.rangeClosed(1, 3)
-                        .mapToObj(
-                                id ->
-                                        MetadataServiceGrpc.newBlockingStub(
-                                                Grpc.newChannelBuilder(address(id), credentials)
-                                                        .build()))
-                        .toList();
+        return Grpc.newChannelBuilder(address(nodeId), credentials).build();
     }
 
     private Map<String, String> settings(int nodeId) {

@@ -4,6 +4,8 @@ package dev.weir.broker.security;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.api.v1.ConsumeRequest;
+import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.api.v1.TopicImage;
 import dev.weir.api.v1.WatchMetadataResponse;
 import dev.weir.cli.CliRunResult;
@@ -46,6 +48,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
@@ -257,6 +260,32 @@ class AclEnforcementTest {
 
             assertThatThrownBy(() -> await(() -> !consumer.poll(POLL).isEmpty()))
                     .hasMessageContaining("not authorized to READ " + noun);
+        }
+    }
+
+    @Test
+    void consumeStreamEndsAfterRevocation() throws Exception {
+        createApplication("stub");
+        try (var client = cluster.connect("stub")) {
+            produce(client, "stub");
+        }
+        var request = ConsumeRequest.newBuilder();
+        var start = request.getStartBuilder().setGroup("stub");
+        start.getSubscriptionBuilder().addTopics("stub");
+        start.getStartBuilder().setEarliest(true);
+        var channel = cluster.channel(cluster.profile("stub"), 2);
+
+        try {
+            var call = GroupServiceGrpc.newBlockingV2Stub(channel).consume();
+            call.write(request.build());
+            assertThat(call.read().getRecordsList()).hasSize(1);
+
+            cluster.deleteAcls("stub ALLOW READ GROUP stub");
+
+            assertThatThrownBy(() -> call.read(30, TimeUnit.SECONDS))
+                    .hasMessageContaining("not authorized to READ group");
+        } finally {
+            channel.shutdownNow();
         }
     }
 

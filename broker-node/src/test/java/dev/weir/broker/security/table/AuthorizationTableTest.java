@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security.table;
 
-import org.junit.jupiter.api.Tag;
 import static dev.weir.broker.security.table.SecretTopicCluster.ADMIN;
 import static dev.weir.broker.security.table.SecretTopicCluster.OPEN;
 import static dev.weir.broker.security.table.SecretTopicCluster.SECRET;
@@ -33,6 +32,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
@@ -132,7 +132,7 @@ class AuthorizationTableTest {
 
     @TestFactory
     @Tag("long")
-Stream<DynamicTest> requiredPermissionsAreSufficientAndNecessary() {
+    Stream<DynamicTest> requiredPermissionsAreSufficientAndNecessary() {
         return Requirements.all().stream()
                 .map(each -> dynamicTest(each.api() + " " + each.variant(), () -> check(each)));
     }

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.security;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.kafka.RawKafkaClient;
+import dev.weir.client.tls.ReloadingTls;
+import dev.weir.kafka.KafkaApi;
+
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.stream.IntStream;
+
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
+
+/// Measures a `Metadata` request for all topics over TLS, with 7,000 ACLs and 500 topics. It needs
+/// a quiet machine, so it runs only with `-Dacl.latency=true`. `AclAuthorizerTest` bounds the work.
+@EnabledIfSystemProperty(named = "acl.latency", matches = "true")
+class AclMetadataLatencyTest {
+    private static final int TOPICS = 500;
+    private static final int ACLS = 7_000;
+    private static final int REQUESTS = 1_000;
+
+    @Test
+    void metadataRequestTakesLessThanFiveMilliseconds(@TempDir Path directory) throws Exception {
+        try (var cluster = new AclCluster(directory)) {
+            cluster.createTopics(
+                    IntStream.range(0, TOPICS).mapToObj(i -> "topic-" + i).toArray(String[]::new));
+            // The worst case: all ACLs belong to the caller, and their names resemble the topics'.
+            cluster.createAcls(
+                    IntStream.range(0, ACLS)
+                            .mapToObj(
+                                    i ->
+                                            "alice ALLOW READ TOPIC topic-"
+                                                    + i
+                                                    + (i % 2 == 0 ? "" : "*"))
+                            .toArray(String[]::new));
+            var files = new ReloadingTls(cluster.profile("alice"), _ -> {});
+            var context = SSLContext.getInstance("TLS");
+            context.init(
+                    new KeyManager[] {files.keyManager()},
+                    new TrustManager[] {files.trustManager()},
+                    null);
+
+            try (var kafka =
+                    new RawKafkaClient(
+                            context.getSocketFactory()
+                                    .createSocket("127.0.0.1", cluster.nodes.node(1).port()))) {
+                var _ = measure(kafka);
+                var timesMs = measure(kafka);
+                System.out.printf(
+                        "Metadata with %d ACLs and %d topics: median %.2f ms, p99 %.2f ms%n",
+                        ACLS, TOPICS, timesMs[REQUESTS / 2], timesMs[REQUESTS * 99 / 100]);
+                assertThat(timesMs[REQUESTS / 2]).isLessThan(5);
+            }
+        }
+    }
+
+    /// Returns the sorted round-trip times, including the client's decoding.
+    private static double[] measure(RawKafkaClient kafka) {
+        var timesMs = new double[REQUESTS];
+        for (int i = 0; i < REQUESTS; i++) {
+            long startNs = System.nanoTime();
+            var response =
+                    kafka.call(
+                            KafkaApi.METADATA,
+                            12,
+                            new MetadataRequestData().setTopics(null),
+                            new MetadataResponseData());
+            timesMs[i] = (System.nanoTime() - startNs) / 1e6;
+            assertThat(response.topics()).hasSize(TOPICS);
+        }
+        Arrays.sort(timesMs);
+        return timesMs;
+    }
+}
