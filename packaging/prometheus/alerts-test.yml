@@ -299,6 +299,19 @@ tests:
             exp_annotations:
               runbook: docs/guides/runbook.md#weirclockunreliable
               summary: 'The clock of node 2 is unreliable'
+  - name: WeirCertificateExpiring
+    interval: 1m
+    input_series:
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="CERTIFICATE_EXPIRING",severity="degraded",node="2"}', values: '_ 1x80'}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: WeirCertificateExpiring, exp_alerts: []}
+      - eval_time: 8m
+        alertname: WeirCertificateExpiring
+        exp_alerts:
+          - exp_labels: {severity: warning, job: weir, node: '2'}
+            exp_annotations:
+              runbook: docs/guides/runbook.md#weircertificateexpiring
+              summary: 'A certificate of node 2 expires soon or has expired'
   - name: WeirGcOverloaded
     interval: 1m
     input_series:

@@ -5,6 +5,9 @@
 #   scrape_configs:
 #     - job_name: weir
 #       static_configs: [{targets: ["node-1:9403", "node-2:9403", "node-3:9403"]}]    # each node's metrics.address
+#       # With tls.dir, add these lines. The files are the profile of a user with DESCRIBE on the cluster (docs/reference/tls.md).
+#       scheme: https
+#       tls_config: {ca_file: weir/ca.crt, cert_file: weir/tls.crt, key_file: weir/tls.key}
 #
 # The cluster's metrics are the result of the health evaluation on the active controller (docs/guides/health.md); other nodes show NaN.
 # The first four rules fire when that result is missing. WeirClusterUnhealthy and WeirClusterDegraded cover all findings that have no
@@ -159,6 +162,13 @@ groups:
         annotations:
           summary: 'The clock of node {{ $labels.node }} is unreliable'
           runbook: docs/guides/runbook.md#weirclockunreliable
+      - alert: WeirCertificateExpiring
+        expr: max by (job, node) (weir_cluster_findings{code="CERTIFICATE_EXPIRING"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A certificate of node {{ $labels.node }} expires soon or has expired'
+          runbook: docs/guides/runbook.md#weircertificateexpiring
       - alert: WeirGcOverloaded
         expr: max by (job, node) (weir_cluster_findings{code="GC_OVERLOADED"}) > 0
         labels: {severity: warning}
@@ -174,7 +184,7 @@ groups:
       - alert: WeirClusterDegraded
         expr: >-
           max by (job, code, node) (weir_cluster_findings{severity="degraded",
-          code!~"NODE_DOWN|PARTITIONS_UNDER_REPLICATED|REASSIGNMENTS_BLOCKED|REPLICAS_AHEAD|DISK_NEARLY_FULL|NODE_STALLED|REPLICAS_CORRUPT|GROUP_LAGGING|GROUP_WITHOUT_MEMBERS|CLOCK_UNRELIABLE|GC_OVERLOADED"}) > 0
+          code!~"NODE_DOWN|PARTITIONS_UNDER_REPLICATED|REASSIGNMENTS_BLOCKED|REPLICAS_AHEAD|DISK_NEARLY_FULL|NODE_STALLED|REPLICAS_CORRUPT|GROUP_LAGGING|GROUP_WITHOUT_MEMBERS|CLOCK_UNRELIABLE|CERTIFICATE_EXPIRING|GC_OVERLOADED"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:

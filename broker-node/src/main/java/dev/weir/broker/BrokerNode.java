@@ -45,6 +45,7 @@ import dev.weir.broker.replication.ReplicationTransport;
 import dev.weir.broker.security.Authenticator;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.authn.AuthenticationService;
+import dev.weir.broker.tls.CertificateMonitor;
 import dev.weir.broker.tls.NodeTls;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.image.ClusterImage;
@@ -237,6 +238,7 @@ public final class BrokerNode implements AutoCloseable {
 
     private void open(DirectoryOpener opener) {
         shutdown.add(Component.METERS, metrics::close);
+        monitorCertificates();
         var links = new DeferredReplicaLinks();
         var requests = new ControllerRequestRelay();
         var throttles = CatchUpThrottles.unlimited();
@@ -311,6 +313,13 @@ public final class BrokerNode implements AutoCloseable {
         var _ = membership.live().thenRun(this::onReady);
     }
 
+    private void monitorCertificates() {
+        if (tls != null) {
+            var monitor = CertificateMonitor.start(tls, config, metrics, problems);
+            shutdown.add(Component.CERTIFICATES, monitor::close);
+        }
+    }
+
     private void listen(
             EventLoops loops,
             List<ServerServiceDefinition> internalServices,
@@ -323,12 +332,13 @@ public final class BrokerNode implements AutoCloseable {
                 Component.INTERNAL_LISTENER,
                 listeners.openInternalListener(internalServices, clientServices)::close);
         listeners
-                .openMetricsEndpoint(stallMonitor::areEventLoopsStalled)
+                .openMetricsEndpoint(clientServices.access(), stallMonitor::areEventLoopsStalled)
                 .ifPresent(endpoint -> shutdown.add(Component.METRICS_ENDPOINT, endpoint::close));
-        listeners
-                .openConsole(clientServices)
-                .ifPresent(console -> shutdown.add(Component.CONSOLE, console::close));
-        server = listeners.openClientListener(clientServices);
+        var console = listeners.openConsole(clientServices);
+        console.ifPresent(opened -> shutdown.add(Component.CONSOLE, opened::close));
+        server =
+                listeners.openClientListener(
+                        clientServices, console.map(EmbeddedConsole::server).orElse(null));
         shutdown.add(Component.LISTENER, server::close);
     }
 

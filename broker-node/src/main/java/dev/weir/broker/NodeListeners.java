@@ -6,6 +6,8 @@ import com.sun.net.httpserver.HttpsConfigurator;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.Listener;
+import dev.weir.broker.console.BrowserProtocol;
+import dev.weir.broker.console.ConsoleServer;
 import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.grpc.ListenerSetup;
 import dev.weir.broker.grpc.ParsedRequestLimiter;
@@ -16,6 +18,7 @@ import dev.weir.broker.metrics.MetricsEndpoint;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.ProtocolDetector;
+import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.AuditLog;
 import dev.weir.broker.security.authn.AuthenticationService;
 import dev.weir.broker.tls.NodeTls;
@@ -54,7 +57,7 @@ record NodeListeners(
     /// @param wiring provides the Kafka adapter for nodes that act as Kafka gateways
     GrpcServer openInternalListener(List<ServerServiceDefinition> services, ServiceWiring wiring) {
         try {
-            var internal = start(ComponentConfigs.internalListener(config), services, wiring);
+            var internal = start(ComponentConfigs.internalListener(config), services, wiring, null);
             internal.setServing(true);
             return internal;
         } catch (IOException e) {
@@ -64,7 +67,9 @@ record NodeListeners(
     }
 
     /// Opens the client listener, which rejects calls until the node is ready.
-    GrpcServer openClientListener(ServiceWiring services) {
+    ///
+    /// @param console also served on this port if it uses TLS; null if there is none
+    GrpcServer openClientListener(ServiceWiring services, @Nullable ConsoleServer console) {
         try {
             var budget = services.budgets().clients().requests();
             var responses = new ResponseSizeLimiter(services.budgets().clients().responses());
@@ -73,7 +78,8 @@ record NodeListeners(
                             .map(service -> ServerInterceptors.intercept(service, responses))
                             .map(service -> ParsedRequestLimiter.wrap(service, budget))
                             .toList();
-            return start(ComponentConfigs.listener(config, authentication), guarded, services);
+            return start(
+                    ComponentConfigs.listener(config, authentication), guarded, services, console);
         } catch (IOException e) {
             throw StartupErrors.cannotListen("listen.address", config.listenAddress(), e);
         }
@@ -82,19 +88,21 @@ record NodeListeners(
     private GrpcServer start(
             GrpcServer.ListenerConfig listener,
             List<ServerServiceDefinition> services,
-            ServiceWiring wiring)
+            ServiceWiring wiring,
+            @Nullable ConsoleServer console)
             throws IOException {
         var protocols = new ArrayList<ProtocolDetector.AlternateProtocol>();
         if (config.get(BrokerConfigKey.KAFKA_PROTOCOL_ENABLE)) {
             protocols.add(wiring.createKafkaAdapter(listener, state, loops));
         }
         return GrpcServer.start(
-                listener, loops, services, state, metrics, setup(listener, protocols));
+                listener, loops, services, state, metrics, setup(listener, protocols, console));
     }
 
     private ListenerSetup setup(
             GrpcServer.ListenerConfig listener,
-            List<ProtocolDetector.AlternateProtocol> protocols) {
+            List<ProtocolDetector.AlternateProtocol> protocols,
+            @Nullable ConsoleServer console) {
         boolean isClient = listener.peerType() == GrpcServer.PeerType.CLIENTS;
         var name = isClient ? Listener.CLIENT : Listener.INTERNAL;
         var maxPerAddress = isClient ? config.find(BrokerConfigKey.MAX_CONNECTIONS_PER_IP) : null;
@@ -108,8 +116,18 @@ record NodeListeners(
                         config,
                         name,
                         listener.maxConnections(),
-                        false);
-        return ListenerSetup.tls(acceptor, listener.maxConnections(), maxPerAddress, protocols);
+                        console != null);
+        var all = new ArrayList<>(protocols);
+        if (console != null) {
+            all.add(
+                    new BrowserProtocol(
+                            console,
+                            TlsAcceptor::sessionOf,
+                            metrics,
+                            acceptor.refusals(),
+                            listener.maxConnections()));
+        }
+        return ListenerSetup.tls(acceptor, listener.maxConnections(), maxPerAddress, all);
     }
 
     /// Returns the TLS configuration of the console or the metrics listener, or null if it serves
@@ -136,7 +154,7 @@ record NodeListeners(
     /// Opens the Prometheus endpoint. Returns empty if `metrics.address` is not set.
     ///
     /// @param isStalled whether the node cannot serve requests although it has started
-    Optional<MetricsEndpoint> openMetricsEndpoint(BooleanSupplier isStalled) {
+    Optional<MetricsEndpoint> openMetricsEndpoint(AccessControl access, BooleanSupplier isStalled) {
         var address = config.metricsAddress();
         if (address == null) {
             return Optional.empty();
@@ -146,11 +164,15 @@ record NodeListeners(
             return Optional.of(
                     new MetricsEndpoint(
                             address.toSocketAddress(),
+                            https(Listener.METRICS),
                             metrics,
                             () ->
                                     state.stage() == NodeReadiness.Stage.READY
                                             && !isStalled.getAsBoolean(),
-                            EmbeddedConsole.originValidator(config, address)::checkMetrics));
+                            new MetricsGate(
+                                    EmbeddedConsole.originValidator(config, address),
+                                    authentication,
+                                    access)));
         } catch (UncheckedIOException e) {
             throw StartupErrors.cannotListen("metrics.address", address, e);
         }

@@ -506,6 +506,10 @@ public final class ServiceWiring implements AutoCloseable {
         return new AuditRecorder.Writer(auditTopic::append, LeaderRouter.Scheduler.of(timers));
     }
 
+    AccessControl access() {
+        return access;
+    }
+
     MetadataReadService metadataReads() {
         return metadataReads;
     }

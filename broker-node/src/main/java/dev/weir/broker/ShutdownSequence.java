@@ -37,6 +37,7 @@ final class ShutdownSequence {
         MEMBERSHIP,
         METADATA,
         EVENT_LOOPS,
+        CERTIFICATES,
         METERS
     }
 

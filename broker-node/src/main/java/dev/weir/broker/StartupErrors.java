@@ -4,6 +4,7 @@ package dev.weir.broker;
 import dev.weir.broker.config.ConfigException;
 import dev.weir.broker.config.HostPort;
 import dev.weir.broker.lifecycle.RegistrationException;
+import dev.weir.client.tls.TlsException;
 import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.ShutdownStateMarker;
 import dev.weir.log.disk.PermissionDiagnostics;
@@ -55,6 +56,7 @@ final class StartupErrors {
                                     + " corrupt data",
                             corrupt);
             case ConfigException e -> wrap(e);
+            case TlsException e -> wrap(e);
             case MetadataException e -> wrap(e);
             case StorageException e -> wrap(e);
             case LogException e -> wrap(e);

@@ -76,7 +76,7 @@ class PackageDependenciesTest {
                     "grpc: admin audit catalog config coordinator error explain fetch group health"
                             + " limits metadata metrics net problem produce reassignment routing"
                             + " security status tls GRPC",
-                    "console: catalog error fetch limits metadata net resend security GRPC",
+                    "console: catalog error fetch limits metadata metrics net resend security GRPC",
                     "kafka: admin catalog config coordinator error explain fetch gateway group"
                             + " limits metadata metrics net produce reassignment routing security");
 

@@ -150,7 +150,8 @@ public final class ConsoleServer implements AutoCloseable {
         resender.close();
     }
 
-    private void handle(HttpExchange exchange) throws IOException {
+    /// Serves one request, from this server or from [BrowserProtocol].
+    void handle(HttpExchange exchange) throws IOException {
         try (exchange) {
             addSecurityHeaders(exchange.getResponseHeaders());
             route(exchange);

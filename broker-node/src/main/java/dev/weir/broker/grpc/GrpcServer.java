@@ -177,6 +177,9 @@ public final class GrpcServer implements AutoCloseable {
         if (listener.authentication().isEnabled()) {
             AuthenticationInterceptor.install(builder, listener.authentication(), state);
         }
+        if (setup.limitsHttp2Abuse()) {
+            builder.addStreamTracerFactory(new SlowMessageTracer.Tracers());
+        }
         services.forEach(builder::addService);
         applyLimits(builder, listener);
         return new GrpcServer(builder.build().start(), health, setup);

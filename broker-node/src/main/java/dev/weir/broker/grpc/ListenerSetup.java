@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc;
 
+import dev.weir.broker.config.Listener;
 import dev.weir.broker.metrics.ConnectionRefusals;
 import dev.weir.broker.metrics.RefusalCause;
 import dev.weir.broker.net.ProtocolDetector;
@@ -10,6 +11,7 @@ import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
 
 import org.jspecify.annotations.Nullable;
 
@@ -100,14 +102,24 @@ public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
     }
 
     @Override
-    public Attributes onHttp2(Channel connection, GrpcHttp2ConnectionHandler http2) {
+    public Attributes onHttp2(ChannelHandlerContext detector, GrpcHttp2ConnectionHandler http2) {
         if (tls == null) {
             return Attributes.EMPTY;
         }
-        var session = TlsAcceptor.sessionOf(connection);
+        if (limitsHttp2Abuse()) {
+            var guard = new Http2AbuseGuard(detector.channel(), http2, refusals);
+            detector.pipeline().addAfter(detector.name(), null, guard);
+        }
+        var session = TlsAcceptor.sessionOf(detector.channel());
         return session == null
                 ? Attributes.EMPTY
                 : Attributes.newBuilder().set(Grpc.TRANSPORT_ATTR_SSL_SESSION, session).build();
+    }
+
+    /// Returns whether connections get an [Http2AbuseGuard]. Those of nodes do not, because they
+    /// carry the calls of many clients.
+    boolean limitsHttp2Abuse() {
+        return tls != null && tls.listener() == Listener.CLIENT;
     }
 
     List<ProtocolDetector.AlternateProtocol> protocols() {

@@ -41,23 +41,22 @@ final class ConnectionTimeouts {
         lastActiveMs = nowMs;
     }
 
-    /// Returns whether the connection should be closed. Must be called every few seconds.
+    /// Returns whether the connection is idle or its client does not read. Must be called every few
+    /// seconds.
     ///
-    /// @param frame the partially received request, if any
     /// @param pendingResponses the number of responses that the client is waiting for
-    boolean isExpired(
-            Channel channel, @Nullable RequestFrame frame, int pendingResponses, long nowMs) {
+    boolean isExpired(Channel channel, int pendingResponses, long nowMs) {
         var current = pendingWrite(channel);
         if (current == null || !Objects.equals(current, pendingWrite)) {
             pendingWrite = current;
             lastWriteProgressMs = nowMs;
         }
         return nowMs - lastWriteProgressMs > WRITE_STALL_TIMEOUT_MS
-                || (pendingResponses == 0 && nowMs - lastActiveMs > IDLE_TIMEOUT_MS)
-                || (frame != null && isTooSlow(frame, nowMs));
+                || (pendingResponses == 0 && nowMs - lastActiveMs > IDLE_TIMEOUT_MS);
     }
 
-    private static boolean isTooSlow(RequestFrame frame, long nowMs) {
+    /// Returns whether a partially received request is behind the minimum rate.
+    static boolean isTooSlow(RequestFrame frame, long nowMs) {
         long lateMs = nowMs - frame.waitStartMs() - REQUEST_GRACE_MS;
         return frame.bytesSinceWaitStart() < lateMs * MIN_BYTES_PER_MS;
     }

@@ -381,7 +381,15 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
             timeouts.recordActivity(StreamTimer.nowMs());
         }
         var partial = isReadPaused ? null : frames.partialFrame();
-        if (timeouts.isExpired(ctx.channel(), partial, responses.size(), StreamTimer.nowMs())) {
+        if (partial != null && ConnectionTimeouts.isTooSlow(partial, StreamTimer.nowMs())) {
+            LOG.atWarn()
+                    .addKeyValue("client", caller.address())
+                    .log(
+                            "Closing the connection of a Kafka client that sends its request too"
+                                    + " slowly");
+            context.metrics().kafkaClosed("slow_request");
+            var _ = ctx.close();
+        } else if (timeouts.isExpired(ctx.channel(), responses.size(), StreamTimer.nowMs())) {
             LOG.debug(
                     "Closing the connection of Kafka client {} because it is idle or stalled",
                     caller.address());

@@ -18,14 +18,15 @@ final class MetricsDocGenerator {
 
                 ## Endpoints
 
-                If `metrics.address` is set in the node's [configuration](configuration.md), the node serves two endpoints over HTTP.
+                If `metrics.address` is set in the node's [configuration](configuration.md), the node serves two HTTP endpoints.
 
                 | Endpoint | Response |
                 |---|---|
                 | `GET /metrics` | All metrics, in the Prometheus text format. |
                 | `GET /health` | 200 if the node is ready to serve clients. 503 if it is not ready or its event loops are stalled. |
 
-                The endpoints have no authentication. Use a loopback address or an address on a private network.
+                With `tls.dir`, they use HTTPS, and `/metrics` [requires credentials](tls.md#metrics). Otherwise they have no
+                authentication, so use a loopback address or an address on a private network.
 
                 Prometheus and other scrapers may use any host name to reach the node. Requests for `/metrics` from a web browser are
                 restricted, to protect against DNS rebinding. The node recognizes a browser by its `User-Agent`, `Accept-Language` or

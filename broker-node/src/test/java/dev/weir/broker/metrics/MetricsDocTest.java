@@ -68,6 +68,8 @@ class MetricsDocTest {
                     Arrays.stream(NodeMetric.values())
                             .map(NodeMetric::prometheusName)
                             .collect(Collectors.toCollection(TreeSet::new));
+            // CertificateReloadTest checks these, which need tls.dir.
+            listed.removeIf(metric -> metric.startsWith("weir_tls_"));
             assertThat(served).isEqualTo(listed);
             assertThat(text)
                     .contains("jvm_memory_used_bytes")

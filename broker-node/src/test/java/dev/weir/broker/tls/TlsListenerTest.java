@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.TestCertificates;
+import dev.weir.broker.TestNode;
 import dev.weir.broker.metrics.RefusalCause;
 import dev.weir.broker.security.Principal;
 
@@ -169,6 +170,20 @@ class TlsListenerTest {
     }
 
     @Test
+    void unencryptedAlertOfOpenSslIsCountedAsRejection() throws Exception {
+        node.assertRefused(
+                RefusalCause.REJECTED_BY_PEER,
+                () -> {
+                    try (var socket = TlsPeer.socket("127.0.0.1", node.port())) {
+                        socket.getOutputStream().write(node.admin.clientHello());
+                        socket.getInputStream().read();
+                        socket.getOutputStream().write(HexFormat.of().parseHex("15030300020230"));
+                        TlsPeer.readToEnd(socket);
+                    }
+                });
+    }
+
+    @Test
     void probeThatOnlyConnectsIsCounted() throws Exception {
         node.assertRefused(
                 RefusalCause.CLOSED_BY_PEER,
@@ -187,6 +202,18 @@ class TlsListenerTest {
                         TlsPeer.readToEnd(plain);
                     }
                 });
+    }
+
+    @Test
+    void tlsClientAtANodeWithoutTlsFailsAtOnceAndIsCounted() {
+        try (var plain = TestNode.start(directory.resolve("plain"), Map.of())) {
+            assertThatThrownBy(() -> node.admin.call(plain.node().port()))
+                    .hasMessageContaining("unrecognized SSL message");
+            assertThat(
+                            TlsNode.metric(
+                                    plain, TlsNode.series("client", RefusalCause.TLS_NOT_ENABLED)))
+                    .isOne();
+        }
     }
 
     private static Path validBetween(int fromDays, int toDays) {

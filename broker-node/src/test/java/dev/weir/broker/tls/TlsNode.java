@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.TestCertificates;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.metrics.RefusalCause;
+import dev.weir.client.ConnectionConfig;
+import dev.weir.client.WeirClient;
 
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -28,6 +30,10 @@ final class TlsNode implements AutoCloseable {
         var settings = new HashMap<>(overrides);
         settings.put("tls.dir", tlsDir.toString());
         node = TestNode.start(directory, settings);
+    }
+
+    WeirClient client() {
+        return WeirClient.connect(ConnectionConfig.of("127.0.0.1:" + port()).withTls(adminDir));
     }
 
     int port() {

@@ -188,8 +188,8 @@ public record BrokerConfigKey<T>(
                     ConfigValueType.address(),
                     "",
                     null,
-                    "The address on which `/metrics` is served over HTTP, in the Prometheus text"
-                            + " format. If not set, there is no metrics listener.");
+                    "The address on which `/metrics` is served in the Prometheus text format, over"
+                        + " HTTPS if `tls.dir` is set. If not set, there is no metrics listener.");
     public static final BrokerConfigKey<Boolean> CONSOLE_ENABLE =
             optional(
                     "console.enable",
@@ -388,6 +388,16 @@ public record BrokerConfigKey<T>(
                     "30",
                     "The time for which a token is accepted after its `exp` claim and before its"
                             + " `nbf` claim.");
+    public static final BrokerConfigKey<Long> TLS_EXPIRY_WARNING_MS =
+            optional(
+                    "tls.expiry.warning.ms",
+                    ConfigValueType.longInteger(0, 3650 * DAY_MS),
+                    "ms",
+                    String.valueOf(60 * DAY_MS),
+                    "How long before its end the node's certificate or certificate authority is"
+                            + " reported in the log and the cluster's health. Lower it for"
+                            + " short-lived certificates that are renewed automatically.");
+
     public static final BrokerConfigKey<Long> METADATA_HISTORY_MS =
             optional(
                     "metadata.history.ms",

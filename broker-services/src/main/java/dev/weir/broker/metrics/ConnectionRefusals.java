@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -62,7 +63,11 @@ public final class ConnectionRefusals {
         var event =
                 LOG.atWarn()
                         .addKeyValue("listener", listener)
-                        .addKeyValue("peer", peer)
+                        .addKeyValue(
+                                "peer",
+                                peer instanceof InetSocketAddress socket
+                                        ? socket.getHostString()
+                                        : peer)
                         .addKeyValue("cause", cause.label())
                         .addKeyValue("total", (long) found.counter().count());
         if (!detail.isEmpty()) {

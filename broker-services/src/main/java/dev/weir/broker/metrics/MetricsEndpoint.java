@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.metrics;
 
-import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
+
+import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -14,7 +17,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 
 /// An HTTP server for monitoring. `GET /metrics` returns the node's metrics in the Prometheus text
 /// format, and `GET /health` returns 200 if the node is ready and 503 if not.
@@ -30,22 +32,40 @@ public final class MetricsEndpoint implements AutoCloseable {
     private final HttpServer server;
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final Semaphore scrapes = new Semaphore(MAX_CONCURRENT_SCRAPES);
-    private final Function<Headers, Optional<String>> requestValidator;
+    private final Gate gate;
+
+    /// The response to a request that may not read the metrics.
+    ///
+    /// @param status the HTTP status code
+    public record Refusal(int status, String message) {}
+
+    /// Decides who may read `/metrics`.
+    @FunctionalInterface
+    public interface Gate {
+        /// Returns the refusal, or empty to serve the request. May block and set response headers.
+        Optional<Refusal> check(HttpExchange exchange);
+    }
 
     /// Binds the address and starts serving.
     ///
     /// @param ready whether the node is ready to serve clients
-    /// @param requestValidator returns the reason to reject a request for `/metrics`, or empty to
-    ///   serve it
+    /// @param https the TLS configuration, or null to serve plain HTTP
     /// @throws UncheckedIOException if the address cannot be bound
     public MetricsEndpoint(
             InetSocketAddress address,
+            @Nullable HttpsConfigurator https,
             NodeMetrics metrics,
             BooleanSupplier ready,
-            Function<Headers, Optional<String>> requestValidator) {
-        this.requestValidator = requestValidator;
+            Gate gate) {
+        this.gate = gate;
         try {
-            server = HttpServer.create(address, BACKLOG);
+            if (https == null) {
+                server = HttpServer.create(address, BACKLOG);
+            } else {
+                var secure = HttpsServer.create(address, BACKLOG);
+                secure.setHttpsConfigurator(https);
+                server = secure;
+            }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -79,9 +99,9 @@ public final class MetricsEndpoint implements AutoCloseable {
     }
 
     private void scrape(HttpExchange exchange, NodeMetrics metrics) throws IOException {
-        var reason = requestValidator.apply(exchange.getRequestHeaders());
-        if (reason.isPresent()) {
-            send(exchange, 403, reason.get() + "\n");
+        var refusal = gate.check(exchange);
+        if (refusal.isPresent()) {
+            send(exchange, refusal.get().status(), refusal.get().message() + "\n");
             return;
         }
         String text;

@@ -132,6 +132,17 @@ public enum NodeMetric {
             "counter",
             "Client connections that were closed immediately because `max.connections` was"
                     + " reached."),
+    TLS_EXPIRY(
+            "weir_tls_certificate_expiry_timestamp_seconds",
+            "gauge",
+            "End of validity of the certificates in use, in seconds since the epoch, by"
+                    + " `certificate`: `node`, its issuer `ca`, or `client` for `client.tls.dir`."
+                    + " Exported only with `tls.dir`."),
+    TLS_RELOAD_FAILING(
+            "weir_tls_reload_failing",
+            "gauge",
+            "1 while the files in `tls.dir` or `client.tls.dir` are invalid and the node uses the"
+                    + " previous ones, otherwise 0. Exported only with `tls.dir`."),
     CONNECTIONS_REFUSED(
             "weir_connections_refused_total",
             "counter",
@@ -157,9 +168,10 @@ public enum NodeMetric {
             "counter",
             "Kafka protocol connections that this node closed, by `cause`: `request` (a request"
                 + " could not be parsed or responded to), `idle` (the client neither sent requests"
-                + " nor read responses), `authentication` (the client did not log in),"
-                + " `credentials_expired` (its session, certificate, token or password has ended),"
-                + " or `internal_error` (see the node's log)."),
+                + " nor read responses), `slow_request` (a request arrived too slowly), "
+                + " `authentication` (the client did not log in), `credentials_expired` (its"
+                + " session, certificate, token or password has ended), or `internal_error` (see"
+                + " the node's log)."),
     LOGINS(
             "weir_authentication_logins_total",
             "counter",

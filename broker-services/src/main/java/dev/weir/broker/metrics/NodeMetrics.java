@@ -50,7 +50,13 @@ public final class NodeMetrics implements RequestMeters, ReplicationLinkMeters, 
     };
 
     private static final List<String> KAFKA_CAUSES =
-            List.of("request", "idle", "authentication", "credentials_expired", "internal_error");
+            List.of(
+                    "request",
+                    "idle",
+                    "slow_request",
+                    "authentication",
+                    "credentials_expired",
+                    "internal_error");
     private static final List<String> QUOTAS = List.of("producer_byte_rate", "consumer_byte_rate");
     private static final List<String> STREAM_APIS = List.of("produce", "fetch", "group", "watch");
 
@@ -132,6 +138,14 @@ public final class NodeMetrics implements RequestMeters, ReplicationLinkMeters, 
     public void gauge(NodeMetric metric, DoubleSupplier value) {
         Gauge.builder(metric.meterName(), value::getAsDouble)
                 .description(metric.description())
+                .register(registry);
+    }
+
+    /// Like [#gauge(NodeMetric, DoubleSupplier)], for the series with one label.
+    public void gauge(NodeMetric metric, String label, String labelValue, DoubleSupplier value) {
+        Gauge.builder(metric.meterName(), value::getAsDouble)
+                .description(metric.description())
+                .tag(label, labelValue)
                 .register(registry);
     }
 

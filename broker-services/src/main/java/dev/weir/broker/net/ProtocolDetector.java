@@ -38,10 +38,11 @@ public final class ProtocolDetector {
         /// pipeline.
         void onAccepted(Channel connection);
 
-        /// Called when a connection turns out to be HTTP/2.
+        /// Called when a connection turns out to be HTTP/2. May add handlers after `detector`,
+        /// which then receive all of its bytes.
         ///
         /// @return additional transport attributes for its calls
-        Attributes onHttp2(Channel connection, GrpcHttp2ConnectionHandler http2);
+        Attributes onHttp2(ChannelHandlerContext detector, GrpcHttp2ConnectionHandler http2);
     }
 
     /// A protocol that shares the port with gRPC.
@@ -143,7 +144,7 @@ public final class ProtocolDetector {
                 var attributes =
                         InternalProtocolNegotiationEvent.getAttributes(negotiationEvent).toBuilder()
                                 .set(CHANNEL, ctx.channel())
-                                .setAll(negotiator.setup().onHttp2(ctx.channel(), http2))
+                                .setAll(negotiator.setup().onHttp2(ctx, http2))
                                 .build();
                 ctx.fireUserEventTriggered(
                         InternalProtocolNegotiationEvent.withAttributes(

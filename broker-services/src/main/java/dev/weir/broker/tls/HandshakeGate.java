@@ -38,6 +38,9 @@ final class HandshakeGate extends ChannelDuplexHandler {
     /// to a flood of key updates can reach it.
     private static final int MAX_UNSENT_RECORDS = 8_192;
 
+    private static final int ALERT_BYTES = 7;
+    private static final int ALERT_PREFIX = 0x15030300;
+
     private enum State {
         AWAITING_FIRST_BYTE,
         HANDSHAKING,
@@ -93,6 +96,8 @@ final class HandshakeGate extends ChannelDuplexHandler {
         var bytes = (ByteBuf) message;
         if (state == State.AWAITING_FIRST_BYTE && bytes.isReadable()) {
             onFirstBytes(ctx, bytes);
+        } else if (state == State.HANDSHAKING && isUnencryptedAlert(bytes)) {
+            abort(RefusalCause.REJECTED_BY_PEER);
         }
         switch (state) {
             case AWAITING_FIRST_BYTE, ENDED -> bytes.release();
@@ -105,7 +110,7 @@ final class HandshakeGate extends ChannelDuplexHandler {
         if (!PlaintextReply.isPlaintext(bytes)) {
             state = State.HANDSHAKING;
             var ssl = acceptor.newHandler(this::runTask);
-            ssl.setCumulator(HeapCumulator.INSTANCE);
+            RecordBuffers.configure(ssl);
             ctx.pipeline().addAfter(ctx.name(), null, ssl);
             var sslName = ctx.pipeline().context(ssl).name();
             ctx.pipeline().addAfter(sslName, null, new PacedWriter(ctx));
@@ -120,6 +125,13 @@ final class HandshakeGate extends ChannelDuplexHandler {
             var _ = ctx.write(PlaintextReply.to(bytes));
             linger(ctx);
         }
+    }
+
+    /// OpenSSL rejects a certificate this way even in TLS 1.3, and the JDK would report only that
+    /// it cannot decrypt the record.
+    private static boolean isUnencryptedAlert(ByteBuf bytes) {
+        return bytes.readableBytes() == ALERT_BYTES
+                && bytes.getInt(bytes.readerIndex()) == ALERT_PREFIX;
     }
 
     private void readEstablished(ChannelHandlerContext ctx, ByteBuf bytes) {

@@ -5,7 +5,7 @@ import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.client.tls.ReloadingTls;
 
-/// The certificates of a node that has `tls.dir`. Thread-safe.
+/// The certificates of a node that has `tls.dir`. [CertificateMonitor] reloads them. Thread-safe.
 public final class NodeTls {
     private final ReloadingTls node;
     private final ReloadingTls clientFacing;
@@ -17,11 +17,22 @@ public final class NodeTls {
 
     /// Reads `tls.dir` and `client.tls.dir`.
     ///
-    /// @throws TlsException if their files are invalid
+    /// @throws TlsException if their files are invalid, or other nodes would not accept them
     public static NodeTls load(BrokerConfig config) {
-        var node = new ReloadingTls(config.get(BrokerConfigKey.TLS_DIR), _ -> {});
+        var nodeDir = config.get(BrokerConfigKey.TLS_DIR);
+        var node =
+                new ReloadingTls(
+                        nodeDir,
+                        files -> NodeCertificateChecks.checkNode(nodeDir, files, config.nodeId()));
         var clientDir = config.find(BrokerConfigKey.CLIENT_TLS_DIR);
-        return new NodeTls(node, clientDir == null ? node : new ReloadingTls(clientDir, _ -> {}));
+        if (clientDir == null) {
+            return new NodeTls(node, node);
+        }
+        return new NodeTls(
+                node,
+                new ReloadingTls(
+                        clientDir,
+                        files -> NodeCertificateChecks.checkClientFacing(clientDir, files)));
     }
 
     /// Returns the node's identity towards other nodes. Its trust manager verifies the certificates

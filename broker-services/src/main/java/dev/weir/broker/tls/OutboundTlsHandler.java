@@ -20,7 +20,7 @@ public final class OutboundTlsHandler extends ChannelHandlerAdapter {
         // The cryptography of the handshake must not delay the event loop's other connections.
         ssl = new SslHandler(engine, Thread::startVirtualThread);
         ssl.setHandshakeTimeoutMillis(handshakeTimeoutMs);
-        ssl.setCumulator(HeapCumulator.INSTANCE);
+        RecordBuffers.configure(ssl);
     }
 
     @Override

@@ -20,7 +20,7 @@ import java.nio.channels.ClosedChannelException;
 /// Not thread-safe: its state is confined to the connection's event loop.
 final class PacedWriter extends ChannelDuplexHandler {
     /// The amount that is encrypted for one system call: 16 full records.
-    static final int CHUNK_BYTES = 256 << 10;
+    static final int CHUNK_BYTES = 16 * RecordBuffers.RECORD_BYTES;
 
     /// Nothing is encrypted while this much waits for the socket.
     static final int MAX_UNSENT_BYTES = 64 << 10;
@@ -93,11 +93,14 @@ final class PacedWriter extends ChannelDuplexHandler {
         unsentBytes += sizeBytes;
         unsentChunks++;
         promise.addListener(
-                _ -> {
+                written -> {
                     unsentBytes -= sizeBytes;
                     unsentChunks--;
-                    // This may run inside the SslHandler, which must not be entered again.
-                    if (!isDraining && canSend()) {
+                    if (!written.isSuccess()) {
+                        // The stream has a gap, for example where a mapped file was unreadable.
+                        var _ = socket.close();
+                    } else if (!isDraining && canSend()) {
+                        // This may run inside the SslHandler, which must not be entered again.
                         drainLater(ctx);
                     }
                 });

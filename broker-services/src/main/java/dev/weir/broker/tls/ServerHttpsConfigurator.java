@@ -4,6 +4,7 @@ package dev.weir.broker.tls;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsParameters;
 
+import java.net.InetSocketAddress;
 import java.security.SecureRandom;
 
 import javax.net.ssl.KeyManager;
@@ -39,7 +40,7 @@ final class ServerHttpsConfigurator extends HttpsConfigurator {
 
         @Override
         protected SSLEngine engineCreateSSLEngine(String host, int port) {
-            return tls.newEngine();
+            return new ReportingEngine(tls, InetSocketAddress.createUnresolved(host, port));
         }
 
         @Override

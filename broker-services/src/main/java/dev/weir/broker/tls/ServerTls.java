@@ -12,18 +12,19 @@ import dev.weir.broker.security.AuditEvent;
 import dev.weir.broker.security.AuditLog;
 import dev.weir.metadata.quorum.peer.QuorumTls;
 
+import io.netty.channel.unix.Errors;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.NotSslRecordException;
 
-import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.SocketException;
+import java.nio.channels.ClosedChannelException;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
-import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
 
@@ -140,7 +141,7 @@ public final class ServerTls {
                         new AuditEvent(
                                 AuditEvent.Type.LOGIN_FAILED,
                                 "",
-                                peer.getAddress().getHostAddress(),
+                                peer.getHostString(),
                                 listener == Listener.CLIENT ? "tls" : listener.label(),
                                 "certificate",
                                 rejected.refusal().description() + ": " + rejected.getMessage()));
@@ -149,9 +150,13 @@ public final class ServerTls {
             if (each instanceof NotSslRecordException) {
                 // Its message is a dump of the peer's bytes, which may contain a password.
                 cause = RefusalCause.HANDSHAKE_FAILED;
-            } else if (detail.isEmpty()
-                    && (each instanceof SSLException || !(each instanceof IOException))
-                    && !(each instanceof DecoderException)) {
+            } else if (each instanceof SocketException
+                    || each instanceof ClosedChannelException
+                    || each instanceof Errors.NativeIoException) {
+                cause = RefusalCause.CLOSED_BY_PEER;
+                break;
+            } else if (detail.isEmpty() && !(each instanceof DecoderException)) {
+
                 detail = String.valueOf(each.getMessage());
                 cause = causeOf(detail);
             }

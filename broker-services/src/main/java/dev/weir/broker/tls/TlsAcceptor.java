@@ -39,6 +39,7 @@ public final class TlsAcceptor implements AutoCloseable {
     private static final long IDLE_THREAD_TIMEOUT_S = 30;
 
     private final ServerTls tls;
+    private final Listener listener;
     private final boolean isPlaintextAccepted;
     private final boolean isHttp1Served;
     private final int handshakeTimeoutMs;
@@ -59,6 +60,7 @@ public final class TlsAcceptor implements AutoCloseable {
             int maxConnections,
             boolean isHttp1Served) {
         this.tls = tls;
+        this.listener = listener;
         this.isPlaintextAccepted = config.isOpen(listener);
         this.isHttp1Served = isHttp1Served;
         this.handshakeTimeoutMs = config.get(BrokerConfigKey.TLS_HANDSHAKE_TIMEOUT_MS);
@@ -91,6 +93,10 @@ public final class TlsAcceptor implements AutoCloseable {
     public static @Nullable SSLSession sessionOf(Channel connection) {
         var ssl = connection.pipeline().get(SslHandler.class);
         return ssl == null ? null : ssl.engine().getSession();
+    }
+
+    public Listener listener() {
+        return listener;
     }
 
     /// Returns the recorder of this listener's refused connections.

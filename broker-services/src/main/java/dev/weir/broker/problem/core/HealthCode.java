@@ -29,6 +29,8 @@ public enum HealthCode {
     GC_OVERLOADED,
     CLOCK_UNRELIABLE,
     LOG_OUTPUT_FAILING,
+    CERTIFICATE_EXPIRING,
+    TLS_RELOAD_FAILING,
 
     // Disks.
     DISK_FAILED,

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpsExchange;
+
+import dev.weir.broker.console.OriginValidator;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.metrics.MetricsEndpoint;
+import dev.weir.broker.metrics.MetricsEndpoint.Refusal;
+import dev.weir.broker.security.AccessControl;
+import dev.weir.broker.security.Authorizer;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.authn.AuthenticationService;
+import dev.weir.broker.security.authn.ClientInfo;
+import dev.weir.broker.security.authn.ConnectionAuthenticator;
+import dev.weir.broker.security.authn.LoginFailure;
+import dev.weir.broker.security.authn.LoginResult;
+
+import java.util.Optional;
+
+/// Decides who may read `/metrics`. Over TLS, the caller needs credentials with `DESCRIBE` on the
+/// cluster. Thread-safe.
+record MetricsGate(
+        OriginValidator origins, AuthenticationService authentication, AccessControl access)
+        implements MetricsEndpoint.Gate {
+    private static final String PROTOCOL = "metrics";
+
+    @Override
+    public Optional<Refusal> check(HttpExchange exchange) {
+        var foreignOrigin = origins.checkMetrics(exchange.getRequestHeaders());
+        if (foreignOrigin.isPresent()) {
+            return Optional.of(new Refusal(403, foreignOrigin.get()));
+        }
+        if (!(exchange instanceof HttpsExchange secure)) {
+            return Optional.empty();
+        }
+        var header = exchange.getRequestHeaders().getFirst("Authorization");
+        return switch (authenticatorOf(secure).authenticate(header).join()) {
+            case LoginResult.Rejected(var failure, _) when failure.isTemporary() ->
+                    Optional.of(new Refusal(503, failure.message()));
+            case LoginResult.Rejected(var failure, _) -> unauthenticated(exchange, failure);
+            // An open client listener does not open this one.
+            case LoginResult.Login login when login.isAnonymous() ->
+                    unauthenticated(exchange, LoginFailure.NO_CREDENTIALS);
+            case LoginResult.Login login -> authorize(exchange, login);
+        };
+    }
+
+    /// Returns the connection's authenticator, so that a scraper's password is verified and its
+    /// login recorded only once. Sessions are never resumed, so each belongs to one connection.
+    private ConnectionAuthenticator authenticatorOf(HttpsExchange exchange) {
+        var session = exchange.getSSLSession();
+        var key = ConnectionAuthenticator.class.getName();
+        if (session.getValue(key) instanceof ConnectionAuthenticator existing) {
+            return existing;
+        }
+        var created =
+                authentication.connect(
+                        ClientInfo.of(PROTOCOL, exchange.getRemoteAddress(), session));
+        session.putValue(key, created);
+        return created;
+    }
+
+    private static Optional<Refusal> unauthenticated(HttpExchange exchange, LoginFailure failure) {
+        exchange.getResponseHeaders()
+                .set("WWW-Authenticate", "Basic realm=\"Weir\", charset=\"UTF-8\"");
+        return Optional.of(new Refusal(401, failure.message()));
+    }
+
+    private Optional<Refusal> authorize(HttpExchange exchange, LoginResult.Login login) {
+        var caller =
+                RequestContext.ofConnection(
+                        login.principal(),
+                        PROTOCOL,
+                        exchange.getRemoteAddress(),
+                        RequestContext.Source.CLIENT);
+        try {
+            access.requireCluster(caller, Authorizer.Operation.DESCRIBE);
+            return Optional.empty();
+        } catch (ApiException denied) {
+            return Optional.of(new Refusal(403, denied.error().message()));
+        }
+    }
+}

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.console;
+
+import com.sun.net.httpserver.HttpHandler;
+
+import dev.weir.broker.metrics.ConnectionRefusals;
+import dev.weir.broker.metrics.NodeMetrics;
+import dev.weir.broker.metrics.RefusalCause;
+import dev.weir.broker.net.ProtocolDetector;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+import javax.net.ssl.SSLSession;
+
+/// Serves the console to HTTP/1 clients of the client listener, over that listener's TLS.
+///
+/// The console's handler runs directly on the browser's connection. There is no second connection,
+/// so it sees the browser's own address and certificate, and no other process can forge them.
+///
+/// Thread-safe.
+public final class BrowserProtocol implements ProtocolDetector.AlternateProtocol {
+    /// The same limit as that of the console's own listener.
+    private static final int MAX_CONNECTIONS = 1_024;
+
+    /// The first four bytes of each HTTP method that a browser may send.
+    private static final Set<Integer> METHODS =
+            Stream.of("GET ", "HEAD", "POST", "PUT ", "DELE", "OPTI", "PATC")
+                    .map(
+                            start ->
+                                    ByteBuffer.wrap(start.getBytes(StandardCharsets.US_ASCII))
+                                            .getInt())
+                    .collect(Collectors.toUnmodifiableSet());
+
+    private final HttpHandler console;
+    private final Function<Channel, @Nullable SSLSession> sessions;
+    private final NodeMetrics metrics;
+    private final ConnectionRefusals refusals;
+    private final int maxClientConnections;
+    private final AtomicInteger browsers = new AtomicInteger();
+
+    /// @param sessions returns a connection's TLS session, or null if it is plaintext
+    /// @param maxClientConnections the limit that browsers share with the listener's other clients
+    public BrowserProtocol(
+            ConsoleServer console,
+            Function<Channel, @Nullable SSLSession> sessions,
+            NodeMetrics metrics,
+            ConnectionRefusals refusals,
+            int maxClientConnections) {
+        this.console = console::handle;
+        this.sessions = sessions;
+        this.metrics = metrics;
+        this.refusals = refusals;
+        this.maxClientConnections = maxClientConnections;
+    }
+
+    @Override
+    public boolean matches(int firstBytes) {
+        return METHODS.contains(firstBytes);
+    }
+
+    @Override
+    public ChannelHandler handler(Channel channel) {
+        int clientCount = metrics.connections(1);
+        int browserCount = browsers.incrementAndGet();
+        channel.closeFuture()
+                .addListener(
+                        _ -> {
+                            metrics.connections(-1);
+                            browsers.decrementAndGet();
+                        });
+        var session = sessions.apply(channel);
+        if (session == null) {
+            refusals.record(RefusalCause.PLAINTEXT, channel.remoteAddress());
+            return new BrowserConnection(
+                    channel,
+                    refusals,
+                    browser -> browser.reject(400, "The console requires TLS: use https://"));
+        }
+        if (clientCount > maxClientConnections || browserCount > MAX_CONNECTIONS) {
+            refusals.record(RefusalCause.CONNECTION_LIMIT, channel.remoteAddress());
+            return new BrowserConnection(
+                    channel,
+                    refusals,
+                    browser -> browser.reject(503, "The node has too many connections"));
+        }
+        return new BrowserConnection(channel, refusals, browser -> serve(browser, session));
+    }
+
+    private void serve(BrowserConnection browser, SSLSession session) throws IOException {
+        BrowserExchange exchange;
+        do {
+            var request = browser.nextRequest();
+            try {
+                exchange = new BrowserExchange(browser, session, request);
+            } catch (IllegalArgumentException _) {
+                browser.reject(400, "The request is malformed");
+                return;
+            }
+            console.handle(exchange);
+        } while (exchange.finish());
+    }
+}
