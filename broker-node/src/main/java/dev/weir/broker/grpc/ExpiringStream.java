@@ -88,7 +88,8 @@ public final class ExpiringStream<Q, A>
         };
     }
 
-    private void expire() {
+    /// Event loop only.
+    void expire() {
         if (isEnded || isClosed.get()) {
             return;
         }
