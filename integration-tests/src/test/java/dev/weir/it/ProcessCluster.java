@@ -218,6 +218,21 @@ final class ProcessCluster implements AutoCloseable {
         }
     }
 
+    /// Returns the first of `count` consecutive ports that are currently free.
+    static int freePorts(int count) {
+        int first = freePort();
+        for (int found = 1; found < count; ) {
+            int next = freePort();
+            if (next == first + found) {
+                found++;
+            } else {
+                first = next;
+                found = 1;
+            }
+        }
+        return first;
+    }
+
     String clusterId() {
         return clusterId;
     }
