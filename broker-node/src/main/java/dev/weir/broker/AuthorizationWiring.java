@@ -12,11 +12,12 @@ import dev.weir.broker.security.AclAuthorizer;
 import dev.weir.broker.security.AuditLog;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.DenialRecorder;
+import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 
 import java.util.stream.Stream;
 
-/// Creates the [AccessControl] of a node, which enforces the ACLs if `tls.dir` is set.
+/// Creates the [AccessControl] of a node.
 final class AuthorizationWiring {
     private AuthorizationWiring() {}
 
@@ -29,13 +30,12 @@ final class AuthorizationWiring {
             NodeMetrics metrics) {
         var denials = new DenialRecorder(audit, System::nanoTime);
         metrics.count(NodeMetric.ACL_DENIALS, denials::count);
-        if (config.find(BrokerConfigKey.TLS_DIR) == null) {
-            return new AccessControl(additional, denials);
-        }
+        boolean hasTls = config.find(BrokerConfigKey.TLS_DIR) != null;
+        boolean isOpen = config.isOpen(Listener.CLIENT);
         var acls =
                 new AclAuthorizer(
                         () -> metadata.image().security().acls(),
-                        config.isOpen(Listener.CLIENT),
+                        principal -> !hasTls || (isOpen && principal.equals(Principal.ANONYMOUS)),
                         task -> Thread.ofVirtual().name("weir-acl-change").start(task));
         // The subscription ends when the metadata source is closed.
         var _ = metadata.subscribe(acls);
@@ -51,7 +51,10 @@ final class AuthorizationWiring {
         @Override
         public boolean allowsAnyTopic(
                 RequestContext caller, Operation operation, Stream<String> existing) {
-            return acls.allowsAnyTopic(caller, operation, existing);
+            var topics = existing.toList();
+            return acls.allowsAnyTopic(caller, operation, topics.stream())
+                    && (topics.isEmpty()
+                            || additional.allowsAnyTopic(caller, operation, topics.stream()));
         }
 
         @Override

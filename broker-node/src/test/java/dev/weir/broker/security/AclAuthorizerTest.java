@@ -37,7 +37,8 @@ class AclAuthorizerTest {
     private static final RequestContext ALICE = caller(new Principal.User("alice"), "10.0.0.1");
 
     private TreeSet<Acl> acls = new TreeSet<>();
-    private final AclAuthorizer authorizer = new AclAuthorizer(() -> acls, false, Runnable::run);
+    private final AclAuthorizer authorizer =
+            new AclAuthorizer(() -> acls, _ -> false, Runnable::run);
     private final List<AuditEvent> events = new ArrayList<>();
     private final AccessControl access = new AccessControl(authorizer, events::add);
 
@@ -59,7 +60,8 @@ class AclAuthorizerTest {
     @Test
     void nodeWithoutMetadataAllowsOnlyNodesAndSuperUsers() {
         var empty =
-                new AclAuthorizer(() -> ClusterImage.EMPTY.security().acls(), false, Runnable::run);
+                new AclAuthorizer(
+                        () -> ClusterImage.EMPTY.security().acls(), _ -> false, Runnable::run);
         var control = new AccessControl(empty);
 
         assertThat(control.authorizedOperations(ALICE, new Resource.Cluster())).isEmpty();
@@ -72,17 +74,24 @@ class AclAuthorizerTest {
     }
 
     @Test
-    void anonymousMayDoEverythingOnOpenListenerAndOtherwiseNothing() {
+    void anonymousMayDoWhatIsNotDeniedOnOpenListenerAndOtherwiseNothing() {
         var anonymous = caller(Principal.ANONYMOUS, "10.0.0.1");
         var read = new Action(READ, new Resource.Topic("t"));
-        var open = new AclAuthorizer(() -> acls, true, Runnable::run);
+        var open = new AclAuthorizer(() -> acls, Principal.ANONYMOUS::equals, Runnable::run);
 
         acls = TestAcls.acls("* ALLOW ALL TOPIC *", "anonymous ALLOW ALL TOPIC *");
         assertThat(authorizer.allows(anonymous, read)).isFalse();
         assertThat(authorizer.allowsAnyTopic(anonymous, WRITE, Stream.empty())).isFalse();
 
-        acls = TestAcls.acls("* DENY ALL TOPIC *");
+        acls = TestAcls.acls("* DENY ALL TOPIC secret", "* DENY ALL CLUSTER");
         assertThat(open.allows(anonymous, read)).isTrue();
+        assertThat(open.allows(anonymous, new Action(READ, new Resource.Topic("secret"))))
+                .isFalse();
+        assertThat(
+                        open.allows(
+                                anonymous,
+                                new Action(Authorizer.Operation.ALTER, new Resource.Cluster())))
+                .isTrue();
         assertThat(open.allowsAnyTopic(anonymous, WRITE, Stream.empty())).isTrue();
         assertThat(open.allows(ALICE, read)).isFalse();
     }

@@ -15,64 +15,73 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /// Authorizes users by the ACLs in this node's latest metadata image. Everything that no ACL allows
-/// is denied, so a node that has no metadata yet allows nothing. ACLs never apply to
+/// is denied, so a node that has no metadata yet allows nothing. No ACL allows anything to
 /// [Principal#ANONYMOUS].
+///
+/// The exception are the callers of an open listener, which may do everything that no ACL denies,
+/// as with Kafka's `allow.everyone.if.no.acl.found`. Their operations on the cluster cannot be
+/// denied, because there may be no super user to remove such an ACL.
 ///
 /// It must be subscribed to the metadata for its listeners to run. Thread-safe; never blocks.
 public final class AclAuthorizer implements Authorizer, ImageListener {
     private final Supplier<? extends NavigableSet<Acl>> acls;
-    private final boolean allowsAnonymous;
+    private final Predicate<Principal> isAllowedByDefault;
     private final Executor executor;
     private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean isScheduled = new AtomicBoolean();
 
     /// @param acls supplies the latest ACLs
-    /// @param allowsAnonymous whether clients without credentials may do everything, or nothing
+    /// @param isAllowedByDefault selects the principals that need no ACL
     /// @param executor runs the listeners
     public AclAuthorizer(
             Supplier<? extends NavigableSet<Acl>> acls,
-            boolean allowsAnonymous,
+            Predicate<Principal> isAllowedByDefault,
             Executor executor) {
         this.acls = acls;
-        this.allowsAnonymous = allowsAnonymous;
+        this.isAllowedByDefault = isAllowedByDefault;
         this.executor = executor;
     }
 
     @Override
     public boolean allows(RequestContext caller, Action action) {
-        if (isAnonymous(caller)) {
-            return allowsAnonymous;
-        }
-        var evaluator = evaluator(caller);
         var operation = convert(action.operation());
         return switch (action.resource()) {
             case Resource.Cluster() ->
-                    evaluator.allows(operation, AclResourceType.CLUSTER, Acl.CLUSTER_NAME);
-            case Resource.Topic(var name) ->
-                    evaluator.allows(operation, AclResourceType.TOPIC, name);
-            case Resource.Group(var name) ->
-                    evaluator.allows(operation, AclResourceType.GROUP, name);
+                    allows(caller, operation, AclResourceType.CLUSTER, Acl.CLUSTER_NAME);
+            case Resource.Topic(var name) -> allows(caller, operation, AclResourceType.TOPIC, name);
+            case Resource.Group(var name) -> allows(caller, operation, AclResourceType.GROUP, name);
             case Resource.TransactionalId(var name) ->
-                    evaluator.allows(operation, AclResourceType.TRANSACTIONAL_ID, name);
-            case Resource.User(var name) -> evaluator.allows(operation, AclResourceType.USER, name);
+                    allows(caller, operation, AclResourceType.TRANSACTIONAL_ID, name);
+            case Resource.User(var name) -> allows(caller, operation, AclResourceType.USER, name);
         };
+    }
+
+    private boolean allows(
+            RequestContext caller, AclOperation operation, AclResourceType type, String name) {
+        if (isAllowedByDefault.test(caller.principal())) {
+            return type == AclResourceType.CLUSTER
+                    || acls.get().isEmpty()
+                    || !evaluator(caller).denies(operation, type, name);
+        }
+        return !isAnonymous(caller) && evaluator(caller).allows(operation, type, name);
     }
 
     @Override
     public boolean allowsAnyTopic(
             RequestContext caller, Operation operation, Stream<String> existing) {
-        return isAnonymous(caller)
-                ? allowsAnonymous
-                : evaluator(caller).allowsAny(convert(operation), AclResourceType.TOPIC);
+        return isAllowedByDefault.test(caller.principal())
+                || (!isAnonymous(caller)
+                        && evaluator(caller).allowsAny(convert(operation), AclResourceType.TOPIC));
     }
 
     @Override
     public Object permissionsVersion(RequestContext caller) {
-        return isAnonymous(caller) ? "" : new Version(evaluator(caller));
+        return new Version(evaluator(caller));
     }
 
     @Override

@@ -5,8 +5,8 @@ package dev.weir.broker.security;
 /// impersonate a node by choosing a name.
 public sealed interface Principal {
 
-    /// The principal of a client without credentials. Its name is reserved. It may do everything on
-    /// a node whose client listener is open, and nothing otherwise.
+    /// The principal of a client without credentials. Its name is reserved. It may do nothing,
+    /// unless the node's client listener is open.
     Principal ANONYMOUS = new User("anonymous");
 
     /// Returns the name that logs, errors and the metadata history show.

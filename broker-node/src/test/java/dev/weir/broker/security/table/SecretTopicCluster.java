@@ -159,7 +159,7 @@ final class SecretTopicCluster implements AutoCloseable {
     }
 
     private Authorizer authorizer(int nodeId) {
-        var byAcls = new AclAuthorizer(() -> userAcls, false, Runnable::run);
+        var byAcls = new AclAuthorizer(() -> userAcls, _ -> false, Runnable::run);
         return (caller, action) -> {
             var principal = caller.principal();
             sightings.add(

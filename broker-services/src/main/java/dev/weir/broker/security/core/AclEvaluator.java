@@ -51,6 +51,11 @@ public record AclEvaluator(NavigableSet<Acl> acls, String user, String host) {
         return decide(operation, type, name, covers) == AclPermission.ALLOW;
     }
 
+    /// Returns whether an ACL denies the user `operation` on a resource.
+    public boolean denies(AclOperation operation, AclResourceType type, String name) {
+        return decide(operation, type, name, acl -> acl.covers(name)) == AclPermission.DENY;
+    }
+
     /// Returns whether the user may perform `operation` on some resource of a type, which need not
     /// exist (KIP-679). Takes time in proportion to the user's ACLs for that type.
     public boolean allowsAny(AclOperation operation, AclResourceType type) {
