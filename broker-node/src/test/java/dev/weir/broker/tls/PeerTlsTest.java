@@ -173,7 +173,7 @@ class PeerTlsTest {
 
     @Test
     @Tag("long")
-    void probeRecognizesPeerWithoutTlsAndItsStartBlockerNamesTls() throws Exception {
+    void mismatchOfTlsAndPlaintextIsReportedOnBothSides() throws Exception {
         try (var plaintext = TestNode.start(newDirectory(), Map.of())) {
             for (var listener : List.of(Listener.INTERNAL, Listener.QUORUM)) {
                 var address =
@@ -345,6 +345,42 @@ class PeerTlsTest {
                         VoterProbe.isRunning(
                                 security.voters(), voterId(), address(Listener.QUORUM).toString()))
                 .isTrue();
+    }
+
+    @Test
+    @Tag("long")
+    void nodeIsReachedAtAddressThatItsCertificateDoesNotName() {
+        var internal = new Endpoint("127.0.0.3", TestNode.freePort());
+        var quorum = "127.0.0.3:" + TestNode.freePort();
+        var settings =
+                Map.of(
+                        "tls.dir",
+                        node.tlsDir.toString(),
+                        "internal.listen.address",
+                        internal.toString(),
+                        "quorum.listen.address",
+                        quorum,
+                        "quorum.voters",
+                        "1@" + quorum);
+        var security = security(secondNode);
+
+        try (var moved = TestNode.start(newDirectory(), settings);
+                var loops = EventLoops.start(1);
+                var channels =
+                        new NodeChannels(
+                                loops, _ -> Optional.of(internal), security.encryption())) {
+            var voter = MetadataQuorum.identityOf(moved.config().metadataDir()).orElseThrow();
+            var channel = channels.internal(1, NodeChannels.Purpose.CONTROL).orElseThrow();
+
+            assertThat(
+                            call(
+                                            channel,
+                                            IdentityServiceGrpc.getIdentifyMethod(),
+                                            IdentifyRequest.getDefaultInstance())
+                                    .isOk())
+                    .isTrue();
+            assertThat(VoterProbe.isRunning(security.voters(), voter.peerId(), quorum)).isTrue();
+        }
     }
 
     @Test

@@ -1,0 +1,322 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.BrokerNode;
+import dev.weir.broker.TestCertificates;
+import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.config.Listener;
+import dev.weir.broker.problem.core.HealthCode;
+import dev.weir.client.ConsumerConfig;
+import dev.weir.client.LeaderRouting;
+import dev.weir.client.ProducerConfig;
+import dev.weir.client.ProducerRecord;
+import dev.weir.client.WeirClient;
+import dev.weir.client.tls.ReloadingTls;
+import dev.weir.client.tls.TlsMaterial;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.math.BigInteger;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.TrustManager;
+
+/// Tests a secure cluster that has no ACL at all: three voters and one other broker, set up with
+/// `weir cluster init`. Kafka clients reach it only through node 1, which acts as their gateway.
+@Tag("long")
+class SecureClusterTest {
+    @TempDir private static Path directory;
+    private static InitializedCluster cluster;
+
+    @BeforeAll
+    static void start() {
+        cluster = new InitializedCluster(directory.resolve("cluster"), 4);
+        for (int id = 1; id <= 4; id++) {
+            cluster.addSetting(id, "log.scrub.interval.ms=1000");
+            cluster.addSetting(
+                    id, "kafka.advertised.address=" + cluster.address(1, Listener.CLIENT));
+        }
+        cluster.start(1, 2, 3, 4);
+        cluster.run("cluster config --config replica.balance.on.join.enable=false").succeeded();
+    }
+
+    @BeforeEach
+    void awaitReady() {
+        cluster.awaitReady();
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+    }
+
+    @Test
+    void clusterReplicatesReassignsChangesVotersAndFailsOver() {
+        try (var writes = startWrites("operations", 1)) {
+            cluster.run("cluster reassign operations --partition 0 --to 4,3,2 --wait").succeeded();
+            cluster.run("cluster voters 2,3,4").succeeded();
+            int controller =
+                    Integer.parseInt(
+                            cluster.run("cluster quorum")
+                                    .succeeded()
+                                    .replaceAll("(?s)leader (\\d).*", "$1"));
+
+            cluster.stop(controller);
+            writes.awaitProgress();
+            cluster.run("topic create during-failover --replication-factor 2").succeeded();
+            cluster.start(controller);
+            cluster.awaitReady();
+            cluster.run("cluster voters 1,2,3").succeeded();
+
+            writes.awaitProgress();
+            writes.assertStoredOnce(cluster.asAdmin());
+        }
+    }
+
+    @Test
+    void groupIsCoordinatedThroughEveryNode() {
+        cluster.run("topic create events --partitions 1").succeeded();
+        for (int id = 1; id <= 4; id++) {
+            var oneNode =
+                    cluster.asAdmin()
+                            .withBootstrapServers(cluster.address(id, Listener.CLIENT).toString())
+                            .withRouting(LeaderRouting.VIA_BOOTSTRAP);
+            try (var client = WeirClient.connect(oneNode);
+                    var producer = client.producer(ProducerConfig.DEFAULT);
+                    var consumer =
+                            client.consumer(
+                                    ConsumerConfig.builder("readers").topics("events").build())) {
+                long offset = id - 1;
+                producer.send(ProducerRecord.ofUtf8("events", "value")).join();
+
+                assertThat(consumer.poll(Duration.ofSeconds(30)))
+                        .singleElement()
+                        .satisfies(read -> assertThat(read.offset()).isEqualTo(offset));
+                consumer.commitSync();
+            }
+        }
+    }
+
+    @Test
+    void corruptBatchIsRepairedFromAnotherReplica() throws Exception {
+        cluster.run("topic create repaired --partitions 1 --config segment.bytes=1048576")
+                .succeeded();
+        Path segment;
+        int node;
+        try (var client = WeirClient.connect(cluster.asAdmin());
+                var producer = client.producer(ProducerConfig.DEFAULT)) {
+            var value = new byte[200_000];
+            new Random(1).nextBytes(value);
+            for (int i = 0; i < 8; i++) {
+                producer.send(ProducerRecord.of("repaired", null, value)).join();
+            }
+            var topic = client.admin().describeTopic("repaired");
+            node = topic.partitions().getFirst().isr().getLast();
+            var id = topic.id().replaceFirst("(.{8})(.{4})(.{4})(.{4})(.{12})", "$1-$2-$3-$4-$5");
+            segment = cluster.config(node).dataDir().resolve(id + "-0/00000000000000000000.log");
+        }
+        int position = 10_000;
+        byte original = Files.readAllBytes(segment)[position];
+
+        try (var file = new RandomAccessFile(segment.toFile(), "rw")) {
+            file.seek(position);
+            file.write(original ^ 4);
+        }
+
+        await(Duration.ofSeconds(30), () -> Files.readAllBytes(segment)[position] == original);
+    }
+
+    @Test
+    void renewalUnderLoadReachesEveryListenerAndClosesNoConnection() throws Exception {
+        try (var writes = startWrites("renewal", 4)) {
+            // Probes and bootstrap connections are short-lived, and appear in only one snapshot.
+            var connections = openConnections();
+            for (int i = 0; i < 3; i++) {
+                writes.awaitProgress();
+                connections.retainAll(openConnections());
+            }
+            var oldSerial = storedSerial(1);
+
+            renew("");
+
+            assertThat(storedSerial(1)).isNotEqualTo(oldSerial);
+            await(Duration.ofSeconds(10), SecureClusterTest::presentsStoredCertificates);
+            writes.awaitProgress();
+            assertThat(connections).hasSizeGreaterThan(8).isSubsetOf(openConnections());
+            writes.assertStoredOnce(cluster.asAdmin());
+        }
+    }
+
+    @Test
+    void renewalRestoresClusterAndDataAfterAllCertificatesHaveExpired() throws Exception {
+        try (var writes = startWrites("expiry", 1)) {
+            writes.stopAll();
+            renew(" --valid-for 1s");
+            var expiry =
+                    TlsMaterial.read(cluster.adminProfile())
+                            .certificate()
+                            .orElseThrow()
+                            .getNotAfter();
+            cluster.stop(1, 2, 3, 4);
+            await(
+                    Duration.ofSeconds(10),
+                    () -> expiry.toInstant().plusSeconds(1).isBefore(Instant.now()));
+
+            renew("");
+            cluster.start(1, 2, 3, 4);
+
+            writes.assertStoredOnce(cluster.asAdmin());
+        }
+    }
+
+    @Test
+    void nodeWithForeignCertificateIsReportedWithCauseOnBothSides() throws Exception {
+        cluster.stop(4);
+        var config = cluster.config(4);
+        new TestCertificates().node(config.get(BrokerConfigKey.TLS_DIR), 4);
+        var cause =
+                "its certificate is not a server certificate from an authority in this node's"
+                        + " ca.crt";
+
+        try (var foreign = BrokerNode.launch(config)) {
+            CliRunResult.await(
+                    () -> cluster.run("cluster health"),
+                    out ->
+                            out.contains("TLS prevents connections to node 4")
+                                    && out.contains(cause));
+            await(
+                    Duration.ofSeconds(30),
+                    () ->
+                            foreign.problems().current().stream()
+                                    .anyMatch(
+                                            problem ->
+                                                    problem.code() == HealthCode.PEER_TLS_FAILED));
+
+            // The right files repair the node without a restart.
+            renew("");
+            cluster.awaitReady();
+        }
+        cluster.start(4);
+    }
+
+    @Test
+    void quorumRecoveryDoesNotMistakeTlsFailureForLostVoters() {
+        var tlsDir = cluster.config(3).get(BrokerConfigKey.TLS_DIR);
+        var recover = "recover-quorum --config " + tlsDir.resolveSibling("weir.properties");
+        cluster.stop(3);
+        try {
+            assertThat(CliRunResult.of(recover).err()).contains("the majority is not lost");
+            new TestCertificates().node(tlsDir, 3);
+            assertThat(CliRunResult.of(recover).err()).contains("may be running, but TLS prevents");
+        } finally {
+            renew("");
+            cluster.start(3);
+        }
+    }
+
+    private static NumberedWrites startWrites(String topic, int producersPerProtocol) {
+        cluster.run("topic create " + topic + " --partitions 3").succeeded();
+        var writes = new NumberedWrites(topic);
+        for (int i = 0; i < producersPerProtocol; i++) {
+            writes.startGrpc(cluster.asAdmin());
+            writes.startKafka(
+                    cluster.address(1, Listener.CLIENT).toString(),
+                    Optional.of(cluster.adminProfile()));
+        }
+        writes.awaitProgress();
+        return writes;
+    }
+
+    private static void renew(String options) {
+        CliRunResult.of("cert renew --dir " + cluster.root() + options).succeeded();
+    }
+
+    private static BigInteger storedSerial(int id) {
+        return TlsMaterial.read(cluster.config(id).get(BrokerConfigKey.TLS_DIR))
+                .certificate()
+                .orElseThrow()
+                .getSerialNumber();
+    }
+
+    private static boolean presentsStoredCertificates() throws Exception {
+        var files = new ReloadingTls(cluster.config(1).get(BrokerConfigKey.TLS_DIR), _ -> {});
+        for (int id = 1; id <= 4; id++) {
+            for (var listener : Listener.values()) {
+                if (id == 4 && listener == Listener.QUORUM) {
+                    continue; // Only voters have this listener.
+                }
+                var context = SSLContext.getInstance("TLSv1.3");
+                context.init(
+                        new KeyManager[] {files.keyManager()},
+                        new TrustManager[] {files.trustManager()},
+                        null);
+                var address = cluster.address(id, listener);
+                try (var socket =
+                        (SSLSocket)
+                                context.getSocketFactory()
+                                        .createSocket(address.host(), address.port())) {
+                    socket.startHandshake();
+                    var presented = (X509Certificate) socket.getSession().getPeerCertificates()[0];
+                    if (!presented.getSerialNumber().equals(storedSerial(id))) {
+                        return false;
+                    }
+                }
+            }
+        }
+        return true;
+    }
+
+    /// Returns the established TCP connections to the nodes' listeners, as pairs of addresses.
+    private static Set<String> openConnections() throws IOException {
+        var ports = new HashSet<String>();
+        for (int id = 1; id <= 4; id++) {
+            for (var listener : Listener.values()) {
+                ports.add("%04X".formatted(cluster.address(id, listener).port()));
+            }
+        }
+        var connections = new HashSet<String>();
+        for (var table : List.of(Path.of("/proc/net/tcp"), Path.of("/proc/net/tcp6"))) {
+            for (var line : Files.exists(table) ? Files.readAllLines(table) : List.<String>of()) {
+                var fields = line.strip().split(" +", -1);
+                if (fields[3].equals("01") && ports.contains(fields[1].replaceAll(".*:", ""))) {
+                    connections.add(fields[1] + " " + fields[2]);
+                }
+            }
+        }
+        return connections;
+    }
+
+    private static void await(Duration timeout, Callable<Boolean> condition) throws Exception {
+        long deadlineNs = System.nanoTime() + timeout.toNanos();
+        while (!condition.call()) {
+            assertThat(System.nanoTime() - deadlineNs)
+                    .as("the time beyond %s", timeout)
+                    .isNegative();
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
+        }
+    }
+}

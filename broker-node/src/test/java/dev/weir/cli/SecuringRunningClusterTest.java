@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.client.ConnectionConfig;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.IntConsumer;
+
+/// Follows `docs/guides/securing-a-running-cluster.md` while gRPC and Kafka producers write.
+@Tag("long")
+class SecuringRunningClusterTest {
+    @TempDir private Path directory;
+
+    @Test
+    void threeRollingRestartsSecureClusterWithoutLosingOrDuplicatingRecords() {
+        var certificates = directory.resolve("certificates");
+        var admin = certificates.resolve("admin");
+        var asAdmin = " --profile " + admin;
+        try (var cluster = new ConfiguredCluster(directory);
+                var writes = new NumberedWrites("orders")) {
+            cluster.startVoters(3);
+            cluster.run("topic create orders --partitions 3").succeeded();
+            var plaintext = ConnectionConfig.of(cluster.bootstrap());
+            var oldProducers =
+                    List.of(
+                            writes.startGrpc(plaintext),
+                            writes.startKafka(cluster.bootstrap(), Optional.empty()));
+            writes.awaitProgress();
+            CliRunResult.of(
+                            "cluster init --certificates-only --out "
+                                    + certificates
+                                    + " --hosts 127.0.0.1,127.0.0.1,127.0.0.1")
+                    .succeeded();
+
+            // Step 1: accept TLS
+            restartEach(
+                    cluster,
+                    writes,
+                    "",
+                    id -> {
+                        cluster.set(
+                                id,
+                                "tls.dir",
+                                certificates.resolve("node-" + id + "/tls").toString());
+                        cluster.set(id, "insecure.listeners", "true");
+                        cluster.set(id, "insecure.peer.connections", "true");
+                    });
+
+            // Step 2: use TLS, and move the clients
+            CliRunResult.of("cert user orders-app --dir " + certificates).succeeded();
+            cluster.run("acl grant orders-app --write orders" + asAdmin).succeeded();
+            var application = certificates.resolve("users/orders-app");
+            restartEach(
+                    cluster, writes, asAdmin, id -> cluster.unset(id, "insecure.peer.connections"));
+            writes.startGrpc(plaintext.withTls(application));
+            writes.startKafka(cluster.bootstrap(), Optional.of(application));
+            writes.awaitProgress();
+            oldProducers.forEach(NumberedWrites.Writer::stop);
+
+            // Step 3: refuse plaintext
+            restartEach(cluster, writes, asAdmin, id -> cluster.unset(id, "insecure.listeners"));
+
+            writes.assertStoredOnce(plaintext.withTls(admin));
+            assertThat(cluster.run("topic list").err()).contains("TLS");
+        }
+    }
+
+    private static void restartEach(
+            ConfiguredCluster cluster, NumberedWrites writes, String options, IntConsumer edit) {
+        for (int id = 1; id <= 3; id++) {
+            edit.accept(id);
+            cluster.stop(id);
+            cluster.start(id);
+            cluster.run("cluster health --wait --timeout 60" + options).succeeded();
+            writes.awaitProgress();
+        }
+    }
+}
