@@ -13,14 +13,10 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
-import java.util.Set;
 
 /// Checks in the bytecode that every broker configuration key is read outside the configuration
 /// package.
 class ConfigKeyUsageTest {
-
-    /// Keys that only control the validation of other keys.
-    private static final Set<String> CHECKED_ONLY = Set.of("INSECURE_LISTENERS");
 
     private static final JavaClasses WEIR =
             new ClassFileImporter()
@@ -35,10 +31,7 @@ class ConfigKeyUsageTest {
                         .toList();
 
         assertThat(keys).hasSize(BrokerConfigKey.all().size());
-        assertThat(keys)
-                .filteredOn(key -> !isUsed(key))
-                .extracting(JavaField::getName)
-                .containsExactlyInAnyOrderElementsOf(CHECKED_ONLY);
+        assertThat(keys).filteredOn(key -> !isUsed(key)).extracting(JavaField::getName).isEmpty();
     }
 
     private static boolean isUsed(JavaField key) {
