@@ -42,7 +42,7 @@ class ErrorsDocTest {
                             ErrorReason.CHANGE_OUTCOME_UNKNOWN,
                             "requires a controller that fails while the calling node keeps running",
                             ErrorReason.UNAUTHENTICATED,
-                            "this version has no authentication",
+                            "requires a node with certificates; see GrpcAuthenticationTest",
                             ErrorReason.NOT_COORDINATOR,
                             "requires a second node that takes over a group",
                             ErrorReason.GROUP_FULL,
@@ -53,6 +53,9 @@ class ErrorsDocTest {
                             "requires a bug, and known bugs are fixed"));
 
     static {
+        UNREACHABLE_ON_ONE_NODE.put(
+                ErrorReason.QUOTA_EXCEEDED,
+                "ClientQuotasTest covers it on a cluster, together with forwarding");
         UNREACHABLE_ON_ONE_NODE.put(
                 ErrorReason.INSUFFICIENT_DISK_SPACE,
                 "requires a second node as the target; see ReassignmentApiTest");
