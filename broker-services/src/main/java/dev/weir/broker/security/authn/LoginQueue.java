@@ -7,10 +7,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -22,8 +25,9 @@ import java.util.function.Supplier;
 /// Each address has one check running at a time, so it cannot delay other addresses by more than
 /// that. After [#FREE_FAILURES] failures, each further one pauses the address. The pause precedes
 /// its next check, because a client that guesses passwords need not wait for a delayed response.
-/// Names that have not failed go first, so a misconfigured client does not lock out the others
-/// behind the same load balancer.
+///
+/// Many clients may share the address of a load balancer. Its checks therefore run in the order of
+/// their [Priority], and a full queue gives up a check of a lower priority for one of a higher.
 ///
 /// Thread-safe.
 final class LoginQueue {
@@ -43,15 +47,20 @@ final class LoginQueue {
 
     private static final int MAX_FAILED_ADDRESSES = 10_000;
     private static final int MAX_FAILED_NAMES = 16;
+    private static final int MAX_SUCCESSES = 10_000;
+    private static final LoginResult OVERLOADED = new Rejected(LoginFailure.OVERLOADED);
 
     private final Scheduler scheduler;
     private final LongSupplier nowMs;
 
     /// The addresses that have a check running, or are paused.
-    private final Map<String, Waiting> active = new HashMap<>();
+    private final Map<String, List<Check>> active = new HashMap<>();
 
     /// Ordered by the last failure.
     private final LinkedHashMap<String, Failures> failures = new LinkedHashMap<>();
+
+    /// Ordered by the last success.
+    private final LinkedHashSet<Name> successes = new LinkedHashSet<>();
 
     private int waitingCount;
 
@@ -66,11 +75,14 @@ final class LoginQueue {
             Supplier<LoginResult> work,
             CompletableFuture<LoginResult> result) {}
 
-    private record Waiting(ArrayDeque<Check> preferred, ArrayDeque<Check> failedBefore) {
-        int size() {
-            return preferred.size() + failedBefore.size();
-        }
+    /// The last outcome for a name at an address, from the highest priority to the lowest.
+    private enum Priority {
+        SUCCEEDED,
+        UNKNOWN,
+        FAILED
     }
+
+    private record Name(String address, int hash) {}
 
     private static final class Failures {
         private final LinkedHashSet<Integer> nameHashes = new LinkedHashSet<>();
@@ -89,32 +101,62 @@ final class LoginQueue {
     /// @param name the claimed user name, or the token; only its hash code is kept
     synchronized CompletableFuture<LoginResult> submit(
             String address, String name, Supplier<LoginResult> work) {
+        var check = new Check(name.hashCode(), nowMs.getAsLong(), work, new CompletableFuture<>());
         var waiting = active.get(address);
         int size = waiting == null ? 0 : waiting.size();
-        if (size >= MAX_WAITING_PER_ADDRESS
-                || waitingCount >= (size == 0 ? MAX_WAITING : MAX_WAITING / 2)) {
-            return CompletableFuture.completedFuture(new Rejected(LoginFailure.OVERLOADED));
+        boolean isFull =
+                size >= MAX_WAITING_PER_ADDRESS
+                        || waitingCount >= (size == 0 ? MAX_WAITING : MAX_WAITING / 2);
+        if (isFull && (waiting == null || !evictFor(check, address, waiting))) {
+            return CompletableFuture.completedFuture(OVERLOADED);
         }
         if (waiting == null) {
-            var added = new Waiting(new ArrayDeque<>(), new ArrayDeque<>());
+            var added = new ArrayList<Check>();
             active.put(address, added);
             scheduler.schedule(() -> runNext(address, added), 0);
             waiting = added;
         }
-        var check = new Check(name.hashCode(), nowMs.getAsLong(), work, new CompletableFuture<>());
-        var recent = recentFailures(address);
-        boolean hasFailed = recent != null && recent.nameHashes.contains(check.nameHash);
-        (hasFailed ? waiting.failedBefore : waiting.preferred).add(check);
+        waiting.add(check);
         waitingCount++;
         return check.result;
     }
 
-    private void runNext(String address, Waiting waiting) {
+    /// Refuses the newest check of the lowest priority, if that is lower than `newcomer`'s.
+    private boolean evictFor(Check newcomer, String address, List<Check> waiting) {
+        var order = byPriority(address);
+        var lowest = waiting.reversed().stream().max(order).orElse(newcomer);
+        if (order.compare(lowest, newcomer) <= 0) {
+            return false;
+        }
+        waiting.remove(lowest);
+        waitingCount--;
+        // The result's callbacks must not run under the lock.
+        scheduler.schedule(() -> lowest.result.complete(OVERLOADED), 0);
+        return true;
+    }
+
+    private Comparator<Check> byPriority(String address) {
+        var recent = recentFailures(address);
+        return Comparator.comparing(
+                check -> {
+                    if (successes.contains(new Name(address, check.nameHash))) {
+                        return Priority.SUCCEEDED;
+                    }
+                    return recent != null && recent.nameHashes.contains(check.nameHash)
+                            ? Priority.FAILED
+                            : Priority.UNKNOWN;
+                });
+    }
+
+    private void runNext(String address, List<Check> waiting) {
         var check = poll(address, waiting);
         if (check == null) {
             return;
         }
         var result = run(check);
+        if (result instanceof LoginResult.Login) {
+            recordSuccess(address, check.nameHash);
+        }
         boolean hasFailed = result instanceof Rejected(var failure, _) && !failure.isTemporary();
         long pauseMs = hasFailed ? recordFailure(address, check.nameHash) : 0;
         scheduler.schedule(() -> runNext(address, waiting), pauseMs);
@@ -123,7 +165,7 @@ final class LoginQueue {
 
     private LoginResult run(Check check) {
         if (nowMs.getAsLong() - check.queuedMs > MAX_WAIT_MS) {
-            return new Rejected(LoginFailure.OVERLOADED);
+            return OVERLOADED;
         }
         try {
             return check.work.get();
@@ -134,22 +176,29 @@ final class LoginQueue {
         }
     }
 
-    private synchronized @Nullable Check poll(String address, Waiting waiting) {
-        var check =
-                waiting.preferred.isEmpty()
-                        ? waiting.failedBefore.poll()
-                        : waiting.preferred.poll();
-        if (check == null) {
+    /// Removes the oldest check of the highest priority.
+    private synchronized @Nullable Check poll(String address, List<Check> waiting) {
+        if (waiting.isEmpty()) {
             active.remove(address);
-        } else {
-            waitingCount--;
+            return null;
         }
+        var check = Collections.min(waiting, byPriority(address));
+        waiting.remove(check);
+        waitingCount--;
         return check;
+    }
+
+    private synchronized void recordSuccess(String address, int nameHash) {
+        successes.addLast(new Name(address, nameHash));
+        if (successes.size() > MAX_SUCCESSES) {
+            successes.removeFirst();
+        }
     }
 
     /// Returns the pause before the address's next check, in milliseconds.
     private synchronized long recordFailure(String address, int nameHash) {
         var recent = Objects.requireNonNullElseGet(recentFailures(address), Failures::new);
+        successes.remove(new Name(address, nameHash));
         recent.count++;
         recent.lastMs = nowMs.getAsLong();
         recent.nameHashes.addLast(nameHash);

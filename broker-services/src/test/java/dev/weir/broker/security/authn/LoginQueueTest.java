@@ -60,6 +60,48 @@ class LoginQueueTest {
     }
 
     @Test
+    void otherUserIsServedAlthoughTheFailingOneFillsTheQueueOfTheirAddress() {
+        var flood =
+                IntStream.range(0, LoginQueue.MAX_WAITING_PER_ADDRESS)
+                        .mapToObj(_ -> queue.submit("a", "mallory", () -> REFUSED))
+                        .toList();
+        tasks.remove().work.run();
+        var last = queue.submit("a", "mallory", () -> REFUSED);
+
+        var alice = queue.submit("a", "alice", () -> ACCEPTED);
+        runAll();
+
+        assertThat(alice).isCompletedWithValue(ACCEPTED);
+        assertThat(last).isCompletedWithValue(new Rejected(LoginFailure.OVERLOADED));
+        assertThat(flood).allMatch(CompletableFuture::isDone);
+    }
+
+    @Test
+    void userWhoHasLoggedInBeforeIsServedDuringAFloodOfNewNames() {
+        var _ = queue.submit("a", "alice", () -> ACCEPTED);
+        runAll();
+        IntStream.range(0, 1_000)
+                .forEach(i -> queue.submit("a", "user-" + i, () -> REFUSED).isDone());
+
+        var alice = queue.submit("a", "alice", () -> ACCEPTED);
+        tasks.remove().work.run();
+
+        assertThat(alice).isCompletedWithValue(ACCEPTED);
+    }
+
+    @Test
+    void guessesForAUserWhoHasLoggedInBeforeLoseTheirPriority() {
+        var _ = queue.submit("a", "alice", () -> ACCEPTED);
+        runAll();
+        IntStream.range(0, 30).forEach(_ -> queue.submit("a", "alice", () -> REFUSED).isDone());
+
+        var bob = checkedAt("a", "bob", ACCEPTED);
+        runAll();
+
+        assertThat(bob).isCompletedWithValue(0L);
+    }
+
+    @Test
     void failuresAreForgottenAfterAMinute() {
         IntStream.range(0, 30).forEach(_ -> queue.submit("a", "alice", () -> REFUSED).isDone());
         runAll();
