@@ -17,10 +17,13 @@ import dev.weir.api.v1.AclPatternType;
 import dev.weir.api.v1.AclPermission;
 import dev.weir.api.v1.AclResourceType;
 import dev.weir.api.v1.AdminServiceGrpc;
+import dev.weir.api.v1.AlterQuotasRequest;
 import dev.weir.api.v1.CreateAclsRequest;
 import dev.weir.api.v1.CreateTopicRequest;
 import dev.weir.api.v1.CreateUserRequest;
 import dev.weir.api.v1.DeleteUserRequest;
+import dev.weir.api.v1.QuotaAlteration;
+import dev.weir.api.v1.QuotaEntity;
 import dev.weir.api.v1.SecurityServiceGrpc;
 import dev.weir.api.v1.SetPasswordRequest;
 import dev.weir.broker.config.BrokerConfig;
@@ -198,6 +201,16 @@ public final class AuthenticationFixture implements AutoCloseable {
                                         .setName(name)
                                         .setPassword(PASSWORD)
                                         .build());
+    }
+
+    public void limitProducer(String user, double bytesPerSecond) {
+        var change =
+                QuotaAlteration.newBuilder()
+                        .setEntity(QuotaEntity.newBuilder().setUserName(user))
+                        .putSet("producer_byte_rate", bytesPerSecond);
+        var _ =
+                SecurityServiceGrpc.newBlockingStub(admin)
+                        .alterQuotas(AlterQuotasRequest.newBuilder().addChanges(change).build());
     }
 
     public void changePassword(String name) {

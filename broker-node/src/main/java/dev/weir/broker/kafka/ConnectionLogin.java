@@ -53,6 +53,10 @@ final class ConnectionLogin implements AutoCloseable {
     /// token.
     private static final long TRANSIT_MS = 1_000;
 
+    /// The longest extension of a session whose requests are held back by a quota. It is the
+    /// default `request.timeout.ms` of Kafka's clients.
+    private static final long MAX_EXTENSION_MS = 30_000;
+
     /// A client logs in again only after its open requests, so it gets this long after the last
     /// one.
     private static final long SESSION_GRACE_MS = 500;
@@ -308,13 +312,22 @@ final class ConnectionLogin implements AutoCloseable {
         accept(accepted);
         long lifetimeMs = shared.service.sessionLifetimeMs(accepted);
         if (lifetimeMs > 0) {
-            long delayMs =
-                    Math.min(
-                            lifetimeMs + TRANSIT_MS,
-                            accepted.expiresAtMs() - System.currentTimeMillis());
-            sessionTimer = schedule(() -> endSession(false), delayMs);
+            long tokenMs = accepted.expiresAtMs() - System.currentTimeMillis();
+            long delayMs = Math.min(lifetimeMs + TRANSIT_MS, tokenMs);
+            long extensionMs = Math.min(MAX_EXTENSION_MS, tokenMs - delayMs);
+            sessionTimer = schedule(() -> extendOrEndSession(extensionMs), delayMs);
         }
         return lifetimeMs;
+    }
+
+    /// Extends the session while a quota holds back requests. The client sent them in time, and its
+    /// next login is behind them.
+    private void extendOrEndSession(long extensionMs) {
+        if (extensionMs >= TRANSIT_MS && host.throttle().wasReadPausedWithin(TRANSIT_MS)) {
+            sessionTimer = schedule(() -> extendOrEndSession(extensionMs - TRANSIT_MS), TRANSIT_MS);
+        } else {
+            endSession(false);
+        }
     }
 
     private void accept(Login accepted) {

@@ -5,6 +5,7 @@ import dev.weir.broker.limits.QuotaEnforcer;
 import dev.weir.broker.limits.Throttle;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.kafka.KafkaApi;
+import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.security.QuotaKey;
 
 import org.apache.kafka.common.message.FetchRequestData;
@@ -45,6 +46,9 @@ final class ConnectionThrottle {
     private @Nullable Runnable pausedRead;
     private @Nullable DelayedFetch delayedFetch;
     private boolean isDraining;
+
+    /// The monotonic time at which reading last resumed.
+    private long resumedMs = Long.MIN_VALUE;
 
     private record DelayedFetch(
             FetchRequestData request,
@@ -101,6 +105,11 @@ final class ConnectionThrottle {
         return pausedRead != null;
     }
 
+    /// Returns whether reading has been paused at any time in the last `periodMs`.
+    boolean wasReadPausedWithin(long periodMs) {
+        return isReadPaused() || resumedMs > StreamTimer.nowMs() - periodMs;
+    }
+
     /// Lifts the pause after the client has closed the connection. A producer with `acks=0` regards
     /// the requests that were received meanwhile as delivered, so they are still processed.
     void startDraining() {
@@ -112,6 +121,7 @@ final class ConnectionThrottle {
         var retry = pausedRead;
         pausedRead = null;
         if (retry != null) {
+            resumedMs = StreamTimer.nowMs();
             retry.run();
         }
     }

@@ -16,6 +16,7 @@ import dev.weir.record.Compression;
 import io.netty.buffer.ByteBufUtil;
 
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -185,6 +186,9 @@ class KafkaAuthenticationTest {
                         .rootCause()
                         .isInstanceOf(AuthorizationException.class);
             }
+            // This call ignores errors. kafka-topics also lists internal topics.
+            assertThat(admin.listTopics(new ListTopicsOptions().listInternal(true)).names().get())
+                    .containsExactly("__authentication_required");
         }
         for (var protocol : List.of("classic", "consumer")) {
             config.putAll(Map.of("group.id", "g", "group.protocol", protocol));

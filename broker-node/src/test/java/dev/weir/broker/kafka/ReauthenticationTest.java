@@ -6,12 +6,15 @@ import static dev.weir.broker.AuthenticationFixture.PASSWORD;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.AuthenticationFixture;
+import dev.weir.kafka.KafkaApi;
+import dev.weir.record.Compression;
 
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
@@ -24,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -38,6 +42,7 @@ class ReauthenticationTest {
     private static final long DURATION_MS = Long.getLong("weir.sasl.duration.ms", 5_000);
     private static final String TOPIC = "orders";
     private static final int PARTITIONS = 3;
+    private static final long BYTES_PER_SECOND = 10_000;
 
     @TempDir private static Path directory;
     private static AuthenticationFixture cluster;
@@ -92,8 +97,22 @@ class ReauthenticationTest {
     }
 
     @Test
-    void clientThatDoesNotLogInAgainIsDisconnected() throws Exception {
-        try (var client = new RawKafkaClient(cluster.socket(cluster.noCertificate()))) {
+    void sessionEndsWithoutALoginUnlessAQuotaHoldsBackItsRequests() throws Exception {
+        cluster.createTopic("throttled", 1);
+        cluster.createUser("bob");
+        cluster.limitProducer("bob", BYTES_PER_SECOND);
+        try (var client = new RawKafkaClient(cluster.socket(cluster.noCertificate()));
+                var throttled = new RawKafkaClient(cluster.socket(cluster.noCertificate()))) {
+            assertThat(KafkaAuthenticationTest.login(throttled, "bob").errorCode()).isZero();
+            // The first request exhausts the quota until after the end of the session.
+            for (long sizeBytes : List.of((SESSION_MS + 2_500) * BYTES_PER_SECOND / 1_000, 1L)) {
+                var batch =
+                        RecordRequestFactory.batch(Compression.NONE, "x".repeat((int) sizeBytes));
+                throttled.send(
+                        KafkaApi.PRODUCE,
+                        9,
+                        RecordRequestFactory.produce(-1, "throttled", 0, batch));
+            }
             long startNs = System.nanoTime();
             assertThat(KafkaAuthenticationTest.login(client, "alice").sessionLifetimeMs())
                     .isEqualTo(SESSION_MS);
@@ -103,6 +122,19 @@ class ReauthenticationTest {
                     .isGreaterThan(Duration.ofMillis(SESSION_MS));
             assertThat(cluster.metric("weir_kafka_closed_connections_total", "credentials_expired"))
                     .isPositive();
+
+            var _ = throttled.receive();
+            var second = throttled.receive().as(new ProduceResponseData(), KafkaApi.PRODUCE, 9);
+            assertThat(
+                            second.responses()
+                                    .iterator()
+                                    .next()
+                                    .partitionResponses()
+                                    .getFirst()
+                                    .baseOffset())
+                    .isEqualTo(1);
+            assertThat(KafkaAuthenticationTest.login(throttled, "bob").errorCode()).isZero();
+            var _ = cluster.takeUsers();
         }
     }
 
