@@ -33,7 +33,6 @@ import java.net.URI;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
@@ -74,7 +73,7 @@ public final class ConsoleServer implements AutoCloseable {
     private final HttpServer server;
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final HttpCallLimiter calls = new HttpCallLimiter();
-    private final Semaphore streams = new Semaphore(MAX_STREAMS);
+    private final SharedSlots streams = new SharedSlots(MAX_STREAMS);
     private final OriginValidator originValidator;
     private final Dependencies dependencies;
     private final ConsoleLogin login;
@@ -264,28 +263,30 @@ public final class ConsoleServer implements AutoCloseable {
             return;
         }
         if (method.equals("resend")) {
-            calls.serve(exchange, body -> resender.handle(caller, body));
+            calls.serve(exchange, caller.principal(), body -> resender.handle(caller, body));
             return;
         }
         var callerHeaders = ContextHeader.interceptor(caller);
         var channel = ClientInterceptors.intercept(dependencies.channel, callerHeaders);
-        calls.serve(exchange, body -> bridge.call(method, body, channel));
+        calls.serve(exchange, caller.principal(), body -> bridge.call(method, body, channel));
     }
 
     private void streamEvents(HttpExchange exchange, ConsoleCaller caller) throws IOException {
-        if (!streams.tryAcquire()) {
+        var user = caller.context().principal();
+        if (!streams.tryAcquire(user)) {
             ConsoleResponse.of(
                             overloaded(
                                     "too many console pages are open on this node (the limit is "
                                             + MAX_STREAMS
-                                            + "); close some"))
+                                            + ", and at most half of that for one user); close"
+                                            + " some"))
                     .send(exchange);
             return;
         }
         try {
             new ConsoleEventStream(dependencies, exchange, caller).run();
         } finally {
-            streams.release();
+            streams.release(user);
         }
     }
 

@@ -6,6 +6,7 @@ import com.sun.net.httpserver.HttpExchange;
 
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.security.Principal;
 
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
@@ -33,12 +34,13 @@ final class HttpCallLimiter {
     /// A client that has not read its response after this time is disconnected.
     private static final long SEND_TIMEOUT_S = 30;
 
-    private final Semaphore calls = new Semaphore(MAX_CALLS);
+    private final SharedSlots calls = new SharedSlots(MAX_CALLS);
     private final Semaphore transitBytes = new Semaphore(MAX_TRANSIT_BYTES);
 
     /// Reads the request body, passes it to `call`, and sends the result. Blocks until it is sent.
-    void serve(HttpExchange exchange, Function<String, ConsoleResponse> call) throws IOException {
-        try (var permits = new Permits()) {
+    void serve(HttpExchange exchange, Principal user, Function<String, ConsoleResponse> call)
+            throws IOException {
+        try (var permits = new Permits(user)) {
             send(exchange, execute(exchange, call, permits));
         }
     }
@@ -96,8 +98,13 @@ final class HttpCallLimiter {
     /// The share of both limits that one exchange holds. Not thread-safe.
     private final class Permits implements AutoCloseable {
 
+        private final Principal user;
         private int heldBytes;
         private boolean holdsCall;
+
+        Permits(Principal user) {
+            this.user = user;
+        }
 
         /// Changes the reservation to that of a body of `bodyBytes`, if the budget allows it.
         boolean tryReserve(int bodyBytes) {
@@ -112,14 +119,14 @@ final class HttpCallLimiter {
         }
 
         boolean tryStartCall() {
-            holdsCall = calls.tryAcquire();
+            holdsCall = calls.tryAcquire(user);
             return holdsCall;
         }
 
         void endCall() {
             if (holdsCall) {
                 holdsCall = false;
-                calls.release();
+                calls.release(user);
             }
         }
 

@@ -40,6 +40,7 @@ import java.util.Date;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /// Tests the logins, sessions and permissions of the console of a node with `tls.dir`.
 @Tag("long")
@@ -379,6 +380,20 @@ class ConsoleLoginTest {
                 .contains("not authorized to WRITE");
         try (var events = alice.events("?topic=secret")) {
             assertThat(events.next("refused").data()).contains("ACL_DENIED");
+        }
+    }
+
+    @Test
+    void oneUserCannotTakeAllEventStreams() {
+        createUser("frank");
+        var browser = curl.signIn(password("frank"));
+        var streams = Stream.generate(() -> browser.events("")).limit(64).toList();
+        try (var other = admin.events("")) {
+            assertThat(browser.get("events").body()).contains("too many console pages");
+            assertThat(other.next().name()).isEqualTo("begin");
+        } finally {
+            browser.post("logout", "{}");
+            streams.forEach(ServerSentEventReader::close);
         }
     }
 

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.console;
+
+import dev.weir.broker.security.Principal;
+
+import java.util.HashMap;
+import java.util.Map;
+
+/// A fixed number of slots that the users of the console share. A user gets another one only while
+/// holding fewer than are free, so one user takes at most half of them, the next a quarter, and so
+/// on. Anonymous callers cannot be told apart, and may take all. Thread-safe.
+final class SharedSlots {
+    private final Map<Principal, Integer> held = new HashMap<>();
+    private int free;
+
+    SharedSlots(int count) {
+        free = count;
+    }
+
+    synchronized boolean tryAcquire(Principal user) {
+        int own = user.equals(Principal.ANONYMOUS) ? 0 : held.getOrDefault(user, 0);
+        if (own >= free) {
+            return false;
+        }
+        held.merge(user, 1, Integer::sum);
+        free--;
+        return true;
+    }
+
+    synchronized void release(Principal user) {
+        held.computeIfPresent(user, (_, count) -> count == 1 ? null : count - 1);
+        free++;
+    }
+}
