@@ -73,7 +73,7 @@ public final class ConsoleLogin {
         var peer = ConsolePeer.of(exchange);
         boolean isBrowser = OriginValidator.isBrowser(headers);
         if (!authentication.isEnabled() || (isBrowser && authentication.allowsAnonymous())) {
-            var principal = authentication.anonymous().authenticate(peer.address());
+            var principal = authentication.anonymousPrincipal(peer.address());
             return new ConsoleCaller(context(principal, peer), true, null, () -> true);
         }
         var session = sessionsOf(exchange).findFirst().orElse(null);

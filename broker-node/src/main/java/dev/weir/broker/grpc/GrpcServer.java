@@ -162,7 +162,7 @@ public final class GrpcServer implements AutoCloseable {
                         .intercept(
                                 new CallerInterceptor(
                                         state,
-                                        listener.authentication().anonymous(),
+                                        listener.authentication()::anonymousPrincipal,
                                         listener.peerType() == PeerType.NODES))
                         .addTransportFilter(connectionLimiter(listener, metrics))
                         .addService(health.getHealthService())

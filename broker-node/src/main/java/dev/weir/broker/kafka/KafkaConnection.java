@@ -94,7 +94,7 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
         this.streams = streams;
         this.caller =
                 RequestContext.ofConnection(
-                        context.authentication().anonymous().authenticate(address),
+                        context.authentication().anonymousPrincipal(address),
                         "kafka",
                         address,
                         context.isInternal()

@@ -5,8 +5,10 @@ import org.jspecify.annotations.Nullable;
 
 import java.net.SocketAddress;
 
-/// Names a client that presents no credentials to an open listener, for
-/// [dev.weir.broker.security.authn.AuthenticationService]. Tests use it to act as a user without
+/// Names a client that presents no credentials to an open listener. It checks no credentials: that
+/// is the task of [dev.weir.broker.security.authn.AuthenticationService].
+///
+/// A real node always uses [#NONE]. Tests substitute another one to act as several users without
 /// TLS.
 ///
 /// Implementations must be thread-safe and must not block, because they are called on network

@@ -8,9 +8,12 @@ import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.security.AuditLog;
 import dev.weir.broker.security.Authenticator;
+import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.authn.LoginResult.Login;
 
 import org.jspecify.annotations.Nullable;
+
+import java.net.SocketAddress;
 
 /// Determines the principal of a client, for every protocol. Only the node that the client connects
 /// to authenticates it; other nodes receive the principal in the [RequestContext].
@@ -54,7 +57,7 @@ public final class AuthenticationService implements AutoCloseable {
     }
 
     /// Returns a service that ignores credentials, and lets `anonymous` name every client.
-    public static AuthenticationService disabled(Authenticator anonymous) {
+    private static AuthenticationService disabled(Authenticator anonymous) {
         return new AuthenticationService(anonymous, null, true, 0);
     }
 
@@ -100,15 +103,16 @@ public final class AuthenticationService implements AutoCloseable {
         return checker != null && checker.acceptsTokens();
     }
 
-    /// Returns the source of the principals of clients without credentials.
-    public Authenticator anonymous() {
-        return anonymous;
+    /// Returns the principal of a client without credentials, which is [Principal#ANONYMOUS] except
+    /// in tests. It does not imply that the client may be served; see [#allowsAnonymous].
+    public Principal anonymousPrincipal(@Nullable SocketAddress remote) {
+        return anonymous.authenticate(remote);
     }
 
     /// Returns the authenticator for a new connection. It needs no closing.
     public ConnectionAuthenticator connect(ClientInfo client) {
         return new ConnectionAuthenticator(
-                client, checker, allowsAnonymous ? anonymous.authenticate(client.remote()) : null);
+                client, checker, allowsAnonymous ? anonymousPrincipal(client.remote()) : null);
     }
 
     /// Returns false once the login's certificate or token has expired, or its password has been
