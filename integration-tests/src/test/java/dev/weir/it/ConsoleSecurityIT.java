@@ -191,6 +191,19 @@ class ConsoleSecurityIT {
     }
 
     @Test
+    void clientPortServesTheLoginAndLiveUpdates() throws Exception {
+        openLogin("topics");
+        browser.open("https://" + cluster.bootstrap() + "/#topics");
+        page.awaitText("Use my certificate");
+        signIn("alice");
+        page.awaitText("payments");
+
+        call("AdminService/CreateTopic", "{'name':'orders-live','partitions':1}");
+        page.awaitText("orders-live");
+        call("AdminService/DeleteTopic", "{'topic':{'name':'orders-live'}}");
+    }
+
+    @Test
     void endedSessionReturnsToLoginAndThenToTheSamePage() throws Exception {
         var address = "topic?name=orders&tab=records&q=first+order";
         openLogin(address);
