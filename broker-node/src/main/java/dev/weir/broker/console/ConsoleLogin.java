@@ -87,10 +87,14 @@ public final class ConsoleLogin {
         }
         var authorization = headers.getFirst("Authorization");
         if (authorization == null && !authentication.allowsAnonymous()) {
-            // Neither case is a failed login: every browser arrives like this before it signs in.
+            // These are not failed logins: every browser arrives like this before it signs in, and
+            // load balancers probe the login page.
+            boolean isProbe =
+                    peer.certificate() == null
+                            && StaticFileHandler.isIndex(exchange.getRequestURI().getPath());
             if (!cookie.read(headers).isEmpty()) {
                 throw new ApiException(ConsoleCaller.EXPIRED);
-            } else if (isBrowser) {
+            } else if (isBrowser || isProbe) {
                 throw new ApiException(ApiError.of(ErrorReason.UNAUTHENTICATED, "sign in first"));
             }
         }

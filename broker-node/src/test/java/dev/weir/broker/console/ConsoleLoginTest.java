@@ -204,6 +204,24 @@ class ConsoleLoginTest {
     }
 
     @Test
+    void requestForTheLoginPageIsNotAFailedLogin() {
+        var before = failedLogins();
+
+        var page = ConsoleClient.of(base, directory.resolve("nobody")).get("");
+
+        assertThat(page.statusCode()).isEqualTo(200);
+        assertThat(failedLogins()).isEqualTo(before);
+    }
+
+    private static List<String> failedLogins() {
+        return node.node()
+                .scrapeMetrics()
+                .lines()
+                .filter(line -> line.startsWith("weir_authentication_failures_total"))
+                .toList();
+    }
+
+    @Test
     void browserGetsNoBasicChallengeAndNoRedirect() {
         var page = curl.asBrowser().get("?next=https://evil.example");
 
