@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import com.sun.net.httpserver.HttpsConfigurator;
-
 import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.HostPort;
+import dev.weir.broker.config.Listener;
 import dev.weir.broker.console.ConsoleLogin;
 import dev.weir.broker.console.ConsoleServer;
+import dev.weir.broker.console.HttpListener;
 import dev.weir.broker.console.OriginValidator;
 import dev.weir.broker.grpc.InProcessGrpcServer;
 import dev.weir.broker.limits.NodeReadiness;
@@ -50,7 +50,7 @@ record EmbeddedConsole(
     /// Starts the console.
     ///
     /// @param tls null without `tls.dir`
-    /// @param https null for plain HTTP
+    /// @param listeners opens its port
     /// @return empty if the console is disabled, or if no address is configured and the default one
     ///   cannot be bound
     /// @throws BrokerStartException if the configured address cannot be bound
@@ -61,10 +61,11 @@ record EmbeddedConsole(
             NodeReadiness state,
             AuthenticationService authentication,
             @Nullable NodeTls tls,
-            @Nullable HttpsConfigurator https) {
+            HttpListener.Factory listeners) {
         if (!config.get(BrokerConfigKey.CONSOLE_ENABLE)) {
             return Optional.empty();
         }
+        boolean isHttps = !config.isOpen(Listener.CONSOLE);
         var configured = config.consoleAddress();
         var address = configured == null ? DEFAULT_ADDRESS : configured;
         var inProcessServer = new InProcessGrpcServer(services, RequestContext.Source.CLIENT);
@@ -78,18 +79,15 @@ record EmbeddedConsole(
                             inProcessServer::client,
                             metadata,
                             state,
-                            new ConsoleLogin(authentication, loginSettings(config, https != null)),
+                            new ConsoleLogin(authentication, loginSettings(config, isHttps)),
                             registry);
             var server =
                     new ConsoleServer(
                             address.toSocketAddress(),
-                            https,
+                            listeners,
                             originValidator(config, address).allowing(certificateNames(tls)),
                             dependencies);
-            LOG.info(
-                    "The console is available at {}://{}",
-                    https == null ? "http" : "https",
-                    address);
+            LOG.info("The console is available at {}://{}", isHttps ? "https" : "http", address);
             return Optional.of(new EmbeddedConsole(server, channel, inProcessServer));
         } catch (UncheckedIOException e) {
 

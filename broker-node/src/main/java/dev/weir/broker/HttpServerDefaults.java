@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.broker.console.HttpListener;
+
 import java.util.Map;
 
 /// Sets default system properties for the JDK's HTTP server, which serves the metrics endpoint and
-/// the console. The JDK reads them once, when the first server is created. Properties set by the
-/// operator are not overridden.
+/// the console without TLS. The JDK reads them once, when the first server is created. Properties
+/// set by the operator are not overridden.
 final class HttpServerDefaults {
 
     private static final Map<String, String> PROPERTIES =
@@ -16,7 +18,7 @@ final class HttpServerDefaults {
                     // The time limit for receiving a request, in seconds, so that a partial request
                     // cannot hold a connection.
                     "sun.net.httpserver.maxReqTime", "30",
-                    "jdk.httpserver.maxConnections", "1024");
+                    "jdk.httpserver.maxConnections", String.valueOf(HttpListener.MAX_CONNECTIONS));
 
     private HttpServerDefaults() {}
 

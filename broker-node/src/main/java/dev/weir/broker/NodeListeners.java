@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import com.sun.net.httpserver.HttpsConfigurator;
-
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.Listener;
 import dev.weir.broker.console.BrowserProtocol;
 import dev.weir.broker.console.ConsoleServer;
+import dev.weir.broker.console.HttpListener;
+import dev.weir.broker.console.HttpsListener;
+import dev.weir.broker.console.PlainHttpListener;
 import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.grpc.ListenerSetup;
 import dev.weir.broker.grpc.ParsedRequestLimiter;
@@ -130,17 +131,23 @@ record NodeListeners(
         return ListenerSetup.tls(acceptor, listener.maxConnections(), maxPerAddress, all);
     }
 
-    /// Returns the TLS configuration of the console or the metrics listener, or null if it serves
-    /// plain HTTP.
-    @Nullable HttpsConfigurator https(Listener listener) {
-        return tls == null || config.isOpen(listener)
-                ? null
-                : new ServerTls(tls, config, listener, metrics, audit).httpsConfigurator();
+    /// Returns the factory of the console's or the metrics listener.
+    private HttpListener.Factory http(Listener listener) {
+        if (tls == null || config.isOpen(listener)) {
+            HttpServerDefaults.apply();
+            return PlainHttpListener::new;
+        }
+        var settings = new ServerTls(tls, config, listener, metrics, audit);
+        return (address, handler) ->
+                new HttpsListener(
+                        address,
+                        handler,
+                        new TlsAcceptor(
+                                settings, config, listener, HttpListener.MAX_CONNECTIONS, true));
     }
 
     /// Opens the web console. Returns empty if it is disabled or its default address is in use.
     Optional<EmbeddedConsole> openConsole(ServiceWiring services) {
-        HttpServerDefaults.apply();
         return EmbeddedConsole.open(
                 config,
                 services.services(),
@@ -148,23 +155,20 @@ record NodeListeners(
                 state,
                 authentication,
                 tls,
-                https(Listener.CONSOLE));
+                http(Listener.CONSOLE));
     }
 
     /// Opens the Prometheus endpoint. Returns empty if `metrics.address` is not set.
     ///
     /// @param isStalled whether the node cannot serve requests although it has started
-    Optional<MetricsEndpoint> openMetricsEndpoint(AccessControl access, BooleanSupplier isStalled) {
+    Optional<HttpListener> openMetricsEndpoint(AccessControl access, BooleanSupplier isStalled) {
         var address = config.metricsAddress();
         if (address == null) {
             return Optional.empty();
         }
-        HttpServerDefaults.apply();
         try {
-            return Optional.of(
+            var endpoint =
                     new MetricsEndpoint(
-                            address.toSocketAddress(),
-                            https(Listener.METRICS),
                             metrics,
                             () ->
                                     state.stage() == NodeReadiness.Stage.READY
@@ -172,7 +176,8 @@ record NodeListeners(
                             new MetricsGate(
                                     EmbeddedConsole.originValidator(config, address),
                                     authentication,
-                                    access)));
+                                    access));
+            return Optional.of(http(Listener.METRICS).open(address.toSocketAddress(), endpoint));
         } catch (UncheckedIOException e) {
             throw StartupErrors.cannotListen("metrics.address", address, e);
         }

@@ -76,7 +76,8 @@ class PackageDependenciesTest {
                     "grpc: admin audit catalog config coordinator error explain fetch group health"
                             + " limits metadata metrics net problem produce reassignment routing"
                             + " security status tls GRPC",
-                    "console: catalog error fetch limits metadata metrics net resend security GRPC",
+                    "console: catalog error fetch limits metadata metrics net resend security tls"
+                            + " GRPC",
                     "kafka: admin catalog config coordinator error explain fetch gateway group"
                             + " limits metadata metrics net produce reassignment routing security");
 

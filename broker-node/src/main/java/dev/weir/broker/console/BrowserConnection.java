@@ -24,6 +24,8 @@ import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
 
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -35,11 +37,13 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/// A browser's HTTP/1 connection to the client listener. Netty's codec parses and writes the
-/// messages on the event loop, and one virtual thread serves the requests in order through the
-/// blocking methods. The socket is read only while that thread waits for input.
+/// An HTTP/1 connection to the client listener or to an [HttpsListener]. Netty's codec parses and
+/// writes the messages on the event loop, and one virtual thread serves the requests in order
+/// through the blocking methods. The socket is read only while that thread waits for input.
 final class BrowserConnection extends ChannelDuplexHandler {
-    /// The time for waiting for a request and receiving it, as at the console's own listener.
+    private static final Logger LOG = LoggerFactory.getLogger(BrowserConnection.class);
+
+    /// The time for waiting for a request and receiving it, as at a [PlainHttpListener].
     private static final long REQUEST_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(30);
 
     private static final long WRITE_TIMEOUT_S = 60;
@@ -109,6 +113,8 @@ final class BrowserConnection extends ChannelDuplexHandler {
             session.serve(this);
         } catch (IOException _) {
             // The browser has disconnected or timed out.
+        } catch (RuntimeException e) {
+            LOG.warn("Failed to handle an HTTP request", e);
         } finally {
             close();
         }

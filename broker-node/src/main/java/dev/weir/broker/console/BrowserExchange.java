@@ -3,6 +3,7 @@ package dev.weir.broker.console;
 
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpContext;
+import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpPrincipal;
 import com.sun.net.httpserver.HttpsExchange;
 
@@ -27,7 +28,7 @@ import java.nio.ByteBuffer;
 import javax.net.ssl.SSLSession;
 
 /// One request of a [BrowserConnection], in the form in which the JDK's HTTP server passes requests
-/// to the console. It has no context, attributes or filters.
+/// to a handler. It has no context, attributes or filters.
 ///
 /// Not thread-safe: used only by the connection's serving thread.
 final class BrowserExchange extends HttpsExchange {
@@ -51,7 +52,7 @@ final class BrowserExchange extends HttpsExchange {
     private long remainingBytes;
 
     /// @throws IllegalArgumentException if the request is malformed
-    BrowserExchange(BrowserConnection connection, SSLSession session, HttpRequest request) {
+    private BrowserExchange(BrowserConnection connection, SSLSession session, HttpRequest request) {
         this.connection = connection;
         this.session = session;
         this.request = request;
@@ -61,6 +62,22 @@ final class BrowserExchange extends HttpsExchange {
             throw new IllegalArgumentException("malformed request");
         }
         request.headers().forEach(header -> requestHeaders.add(header.getKey(), header.getValue()));
+    }
+
+    /// Passes the requests of a connection to `handler`, until the connection cannot be reused.
+    static void serveAll(BrowserConnection browser, SSLSession session, HttpHandler handler)
+            throws IOException {
+        BrowserExchange exchange;
+        do {
+            var request = browser.nextRequest();
+            try {
+                exchange = new BrowserExchange(browser, session, request);
+            } catch (IllegalArgumentException _) {
+                browser.reject(400, "The request is malformed");
+                return;
+            }
+            handler.handle(exchange);
+        } while (exchange.finish());
     }
 
     /// @param length as for the JDK's server: -1 for no body, and 0 for a stream
@@ -91,7 +108,7 @@ final class BrowserExchange extends HttpsExchange {
     /// Ends the response after the handler has returned.
     ///
     /// @return whether the connection can serve another request
-    boolean finish() throws IOException {
+    private boolean finish() throws IOException {
         if (status == -1 || remainingBytes > 0) {
             return false;
         }

@@ -13,7 +13,6 @@ import io.netty.channel.ChannelHandler;
 
 import org.jspecify.annotations.Nullable;
 
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
@@ -31,8 +30,6 @@ import javax.net.ssl.SSLSession;
 ///
 /// Thread-safe.
 public final class BrowserProtocol implements ProtocolDetector.AlternateProtocol {
-    /// The same limit as that of the console's own listener.
-    private static final int MAX_CONNECTIONS = 1_024;
 
     /// The first four bytes of each HTTP method that a browser may send.
     private static final Set<Integer> METHODS =
@@ -88,27 +85,14 @@ public final class BrowserProtocol implements ProtocolDetector.AlternateProtocol
                     refusals,
                     browser -> browser.reject(400, "The console requires TLS: use https://"));
         }
-        if (clientCount > maxClientConnections || browserCount > MAX_CONNECTIONS) {
+        if (clientCount > maxClientConnections || browserCount > HttpListener.MAX_CONNECTIONS) {
             refusals.record(RefusalCause.CONNECTION_LIMIT, channel.remoteAddress());
             return new BrowserConnection(
                     channel,
                     refusals,
                     browser -> browser.reject(503, "The node has too many connections"));
         }
-        return new BrowserConnection(channel, refusals, browser -> serve(browser, session));
-    }
-
-    private void serve(BrowserConnection browser, SSLSession session) throws IOException {
-        BrowserExchange exchange;
-        do {
-            var request = browser.nextRequest();
-            try {
-                exchange = new BrowserExchange(browser, session, request);
-            } catch (IllegalArgumentException _) {
-                browser.reject(400, "The request is malformed");
-                return;
-            }
-            console.handle(exchange);
-        } while (exchange.finish());
+        return new BrowserConnection(
+                channel, refusals, browser -> BrowserExchange.serveAll(browser, session, console));
     }
 }

@@ -3,9 +3,6 @@ package dev.weir.broker.console;
 
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
-import com.sun.net.httpserver.HttpsConfigurator;
-import com.sun.net.httpserver.HttpsServer;
 
 import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.error.ApiError;
@@ -27,12 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.util.List;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
@@ -58,8 +52,6 @@ public final class ConsoleServer implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ConsoleServer.class);
 
-    private static final int BACKLOG = 64;
-
     private static final int MAX_STREAMS = 128;
 
     /// Allows only the console's own resources and scripts, and forbids framing.
@@ -70,8 +62,7 @@ public final class ConsoleServer implements AutoCloseable {
     private static final Pattern QUERY_PATH =
             Pattern.compile("/(session|events|schemas/\\d{1,10})");
 
-    private final HttpServer server;
-    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final HttpListener listener;
     private final HttpCallLimiter calls = new HttpCallLimiter();
     private final SharedSlots streams = new SharedSlots(MAX_STREAMS);
     private final OriginValidator originValidator;
@@ -101,12 +92,12 @@ public final class ConsoleServer implements AutoCloseable {
 
     /// Binds the address and starts serving.
     ///
-    /// @param https null for plain HTTP
+    /// @param listeners decides whether TLS is used
     /// @param originValidator decides which browser requests are accepted
-    /// @throws UncheckedIOException if the address cannot be bound
+    /// @throws java.io.UncheckedIOException if the address cannot be bound
     public ConsoleServer(
             InetSocketAddress address,
-            @Nullable HttpsConfigurator https,
+            HttpListener.Factory listeners,
             OriginValidator originValidator,
             Dependencies dependencies) {
         this.originValidator = originValidator;
@@ -119,33 +110,12 @@ public final class ConsoleServer implements AutoCloseable {
                                 ? null
                                 : dependencies.schemaRegistry.reveal());
         this.resender = new ResendHandler(dependencies.clients);
-        try {
-            server = https == null ? HttpServer.create(address, BACKLOG) : bind(address, https);
-        } catch (IOException e) {
-            threads.shutdown();
-            throw new UncheckedIOException(e);
-        }
-        server.setExecutor(threads);
-        server.createContext("/", this::handle);
-        server.start();
-    }
-
-    private static HttpServer bind(InetSocketAddress address, HttpsConfigurator https)
-            throws IOException {
-        var server = HttpsServer.create(address, BACKLOG);
-        server.setHttpsConfigurator(https);
-        return server;
-    }
-
-    /// Returns the bound address.
-    public InetSocketAddress address() {
-        return server.getAddress();
+        listener = listeners.open(address, this::handle);
     }
 
     @Override
     public void close() {
-        server.stop(0);
-        threads.shutdownNow();
+        listener.close();
         resender.close();
     }
 

@@ -57,18 +57,7 @@ public final class FallbackDnsResolverProvider extends InetAddressResolverProvid
 
         @Override
         public String lookupByAddress(byte[] address) throws UnknownHostException {
-            // The JDK's HTTPS server looks up the name of every client before the handshake, and
-            // has no option to skip that. Nothing uses the name, and without one it takes the
-            // address.
-            if (StackWalker.getInstance()
-                    .walk(frames -> frames.anyMatch(Resolver::isHttpsServer))) {
-                throw new UnknownHostException("the names of HTTPS clients are not looked up");
-            }
             return builtin.lookupByAddress(address);
-        }
-
-        private static boolean isHttpsServer(StackWalker.StackFrame frame) {
-            return frame.getClassName().equals("sun.net.httpserver.SSLStreams");
         }
     }
 }

@@ -2,7 +2,6 @@
 package dev.weir.broker.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JWSAlgorithm;
@@ -28,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -193,14 +191,10 @@ class ConsoleLoginTest {
                 assertThat(client.post(path, "{}").statusCode()).as(path).isEqualTo(401);
             }
         }
-        assertThatThrownBy(
-                        () ->
-                                new ConsoleClient(
-                                                curl.http(),
-                                                base.replace("https", "http"),
-                                                Map.of())
-                                        .get(""))
-                .isInstanceOf(UncheckedIOException.class);
+        var plaintext =
+                new ConsoleClient(curl.http(), base.replace("https", "http"), Map.of()).get("");
+        assertThat(plaintext.statusCode()).isEqualTo(400);
+        assertThat(plaintext.body()).contains("use https://");
     }
 
     @Test

@@ -11,6 +11,7 @@ import dev.weir.api.v1.AclPermission;
 import dev.weir.api.v1.AclResourceType;
 import dev.weir.broker.TestCertificates;
 import dev.weir.broker.TestNode;
+import dev.weir.broker.console.HttpListener;
 import dev.weir.broker.metrics.RefusalCause;
 
 import org.junit.jupiter.api.AfterAll;
@@ -52,7 +53,9 @@ class MetricsOverTlsTest {
                                 "metrics.address",
                                 "127.0.0.1:" + port,
                                 "insecure.listeners",
-                                "client"));
+                                "client",
+                                "tls.handshakes.max.per.ip",
+                                "2000"));
         anonymous = new TlsPeer(node.authority.trustOnly(directory.resolve("anonymous")));
         try (var client = node.client()) {
             var security = client.admin().security();
@@ -124,16 +127,27 @@ class MetricsOverTlsTest {
                 () -> assertThatThrownBy(() -> foreign.call(port)).isInstanceOf(IOException.class));
     }
 
+    /// The sockets wait before, inside and after their handshakes.
     @Test
-    void halfOpenHandshakesDoNotDelayAScrape() throws Exception {
+    void oneAddressCannotLockOutHealthProbes() throws Exception {
         var hello = anonymous.clientHello();
         var sockets = new ArrayList<Socket>();
         try {
-            for (int i = 0; i < 100; i++) {
-                sockets.add(TlsPeer.socket("127.0.0.1", port));
-                sockets.getLast().getOutputStream().write(hello, 0, i % 2 == 0 ? hello.length : 20);
+            for (int i = 0; i < HttpListener.MAX_CONNECTIONS + 100; i++) {
+                var socket = TlsPeer.socket("127.0.0.2", port);
+                sockets.add(socket);
+                if (i < 10) {
+                    anonymous.over(socket).startHandshake();
+                } else if (i < 100) {
+                    socket.getOutputStream().write(hello, 0, i % 2 == 0 ? hello.length : 20);
+                }
             }
+            node.await(
+                    () ->
+                            node.metric(TlsNode.series("metrics", RefusalCause.CONNECTION_LIMIT))
+                                    > 0);
 
+            assertThat(get(anonymous, "/health", "").statusCode()).isEqualTo(200);
             assertThat(get(node.admin, "/metrics", "").statusCode()).isEqualTo(200);
         } finally {
             for (var socket : sockets) {

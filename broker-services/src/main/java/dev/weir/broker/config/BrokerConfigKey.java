@@ -522,8 +522,8 @@ public record BrokerConfigKey<T>(
                     ConfigValueType.integer(1, 100_000),
                     "",
                     "1024",
-                    "The maximum number of incomplete TLS handshakes at the client listener, and"
-                            + " again at the internal listener. At the limit, the oldest handshake"
+                    "The maximum number of incomplete TLS handshakes at each listener except the"
+                            + " quorum's. At the limit, the oldest handshake"
                             + " of the address with the most handshakes is closed.");
 
     public static final BrokerConfigKey<Integer> TLS_HANDSHAKES_MAX_PER_IP =
@@ -541,8 +541,7 @@ public record BrokerConfigKey<T>(
                     ConfigValueType.integer(100, 600_000),
                     "ms",
                     "10000",
-                    "The time within which a new connection to the client or internal listener"
-                            + " must complete its TLS handshake.");
+                    "The time within which a new connection must" + " complete its TLS handshake.");
 
     public static final BrokerConfigKey<Integer> CONNECTION_CALLS_MAX =
             optional(

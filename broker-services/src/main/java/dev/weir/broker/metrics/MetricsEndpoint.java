@@ -2,35 +2,26 @@
 package dev.weir.broker.metrics;
 
 import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
-import com.sun.net.httpserver.HttpsConfigurator;
-import com.sun.net.httpserver.HttpsServer;
-
-import org.jspecify.annotations.Nullable;
+import com.sun.net.httpserver.HttpHandler;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
 
-/// An HTTP server for monitoring. `GET /metrics` returns the node's metrics in the Prometheus text
-/// format, and `GET /health` returns 200 if the node is ready and 503 if not.
+/// The HTTP handler for monitoring. `GET /metrics` returns the node's metrics in the Prometheus
+/// text format, and `GET /health` returns 200 if the node is ready and 503 if not.
 ///
-/// Each request runs on its own virtual thread, so that slow clients do not block others. At most
-/// two scrapes are rendered at a time.
-public final class MetricsEndpoint implements AutoCloseable {
+/// Thread-safe. At most two scrapes are rendered at a time, and further ones block.
+public final class MetricsEndpoint implements HttpHandler {
 
     private static final int MAX_CONCURRENT_SCRAPES = 2;
-    private static final int BACKLOG = 16;
+
     private static final String TEXT = "text/plain; version=0.0.4; charset=utf-8";
 
-    private final HttpServer server;
-    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final NodeMetrics metrics;
+    private final BooleanSupplier ready;
     private final Semaphore scrapes = new Semaphore(MAX_CONCURRENT_SCRAPES);
     private final Gate gate;
 
@@ -46,49 +37,22 @@ public final class MetricsEndpoint implements AutoCloseable {
         Optional<Refusal> check(HttpExchange exchange);
     }
 
-    /// Binds the address and starts serving.
-    ///
     /// @param ready whether the node is ready to serve clients
-    /// @param https the TLS configuration, or null to serve plain HTTP
-    /// @throws UncheckedIOException if the address cannot be bound
-    public MetricsEndpoint(
-            InetSocketAddress address,
-            @Nullable HttpsConfigurator https,
-            NodeMetrics metrics,
-            BooleanSupplier ready,
-            Gate gate) {
+    public MetricsEndpoint(NodeMetrics metrics, BooleanSupplier ready, Gate gate) {
+        this.metrics = metrics;
+        this.ready = ready;
         this.gate = gate;
-        try {
-            if (https == null) {
-                server = HttpServer.create(address, BACKLOG);
-            } else {
-                var secure = HttpsServer.create(address, BACKLOG);
-                secure.setHttpsConfigurator(https);
-                server = secure;
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        server.setExecutor(threads);
-        server.createContext("/", exchange -> handle(exchange, metrics, ready));
-        server.start();
     }
 
     @Override
-    public void close() {
-        server.stop(0);
-        threads.shutdownNow();
-    }
-
-    private void handle(HttpExchange exchange, NodeMetrics metrics, BooleanSupplier ready)
-            throws IOException {
+    public void handle(HttpExchange exchange) throws IOException {
         try (exchange) {
             if (!exchange.getRequestMethod().equals("GET")) {
                 send(exchange, 405, "only GET is supported\n");
                 return;
             }
             switch (exchange.getRequestURI().getPath()) {
-                case "/metrics" -> scrape(exchange, metrics);
+                case "/metrics" -> scrape(exchange);
                 case "/health" -> {
                     boolean isReady = ready.getAsBoolean();
                     send(exchange, isReady ? 200 : 503, isReady ? "ready\n" : "not ready\n");
@@ -98,7 +62,7 @@ public final class MetricsEndpoint implements AutoCloseable {
         }
     }
 
-    private void scrape(HttpExchange exchange, NodeMetrics metrics) throws IOException {
+    private void scrape(HttpExchange exchange) throws IOException {
         var refusal = gate.check(exchange);
         if (refusal.isPresent()) {
             send(exchange, refusal.get().status(), refusal.get().message() + "\n");

@@ -25,7 +25,7 @@ public enum RefusalCause {
     CERTIFICATE_NOT_NODE("the peer's certificate is not a node's, which this listener requires"),
     WRONG_NODE("the peer claims to be a node other than the one in its certificate"),
     INVALID_RECORD("the peer sent invalid TLS data after the handshake"),
-    CONNECTION_LIMIT("too many connections are open (max.connections)"),
+    CONNECTION_LIMIT("too many connections are open (max.connections, or 1,024 for HTTP)"),
     ADDRESS_LIMIT("its address has too many connections (max.connections.per.ip)"),
     RESET_FLOOD("the peer reset too many HTTP/2 streams"),
     PING_FLOOD("the peer sent too many HTTP/2 pings"),

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.tls;
 
-import com.sun.net.httpserver.HttpsConfigurator;
-
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.Listener;
 import dev.weir.broker.metrics.ConnectionRefusals;
@@ -85,12 +83,6 @@ public final class ServerTls {
         var _ = newEngine();
     }
 
-    /// Returns the configuration for the JDK's `HttpsServer`. The client's verified certificate, if
-    /// it presented one, is in the exchange's session.
-    public HttpsConfigurator httpsConfigurator() {
-        return new ServerHttpsConfigurator(this);
-    }
-
     /// Returns the recorder of this listener's refused connections.
     public ConnectionRefusals refusals() {
         return refusals;
@@ -118,7 +110,7 @@ public final class ServerTls {
         }
     }
 
-    SSLParameters parameters() {
+    private SSLParameters parameters() {
         var parameters = new SSLParameters(CIPHER_SUITES, PROTOCOLS);
         parameters.setUseCipherSuitesOrder(true);
         if (isNodeRequired) {
@@ -172,10 +164,7 @@ public final class ServerTls {
         if (message.contains("Empty client certificate chain")) {
             return RefusalCause.CERTIFICATE_MISSING;
         }
-        if (message.contains("Unsupported or unrecognized SSL message")
-                || message.contains("plaintext connection?")) {
-            return RefusalCause.PLAINTEXT;
-        }
+
         return RefusalCause.HANDSHAKE_FAILED;
     }
 }

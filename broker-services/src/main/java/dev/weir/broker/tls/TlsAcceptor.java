@@ -44,12 +44,12 @@ public final class TlsAcceptor implements AutoCloseable {
     private final boolean isHttp1Served;
     private final int handshakeTimeoutMs;
     private final int maxHandshakes;
-    private final HandshakeLimiter<HandshakeGate> handshakes;
+    private final FairShareLimiter<HandshakeGate> handshakes;
 
     /// Its queue holds at most one task for each incomplete handshake.
     private final ThreadPoolExecutor threads;
 
-    /// Creates the acceptor of the client or the internal listener.
+    /// Creates the acceptor of a listener other than the quorum's.
     ///
     /// @param maxConnections the listener's connection limit, which also limits its handshakes
     /// @param isHttp1Served whether the listener serves browsers
@@ -67,7 +67,7 @@ public final class TlsAcceptor implements AutoCloseable {
         this.maxHandshakes =
                 Math.min(config.get(BrokerConfigKey.TLS_HANDSHAKES_MAX), maxConnections);
         this.handshakes =
-                new HandshakeLimiter<>(
+                new FairShareLimiter<>(
                         maxHandshakes, config.get(BrokerConfigKey.TLS_HANDSHAKES_MAX_PER_IP));
         int threadCount = Math.max(1, Runtime.getRuntime().availableProcessors() / 4);
         this.threads =
@@ -127,7 +127,7 @@ public final class TlsAcceptor implements AutoCloseable {
         return isPlaintextAccepted;
     }
 
-    HandshakeLimiter<HandshakeGate> handshakes() {
+    FairShareLimiter<HandshakeGate> handshakes() {
         return handshakes;
     }
 
@@ -150,6 +150,7 @@ public final class TlsAcceptor implements AutoCloseable {
         if (isHttp1Served && offered.contains(HTTP_1)) {
             return HTTP_1;
         }
-        return offered.contains(HTTP_2) ? HTTP_2 : "";
+        boolean isGrpcServed = listener == Listener.CLIENT || listener == Listener.INTERNAL;
+        return isGrpcServed && offered.contains(HTTP_2) ? HTTP_2 : "";
     }
 }

@@ -7,14 +7,14 @@ import org.junit.jupiter.api.Test;
 
 import java.net.InetAddress;
 
-class HandshakeLimiterTest {
+class FairShareLimiterTest {
     private static final InetAddress A = InetAddress.ofLiteral("10.0.0.1");
     private static final InetAddress B = InetAddress.ofLiteral("10.0.0.2");
     private static final InetAddress C = InetAddress.ofLiteral("10.0.0.3");
 
     @Test
     void refusesAnAddressAtItsLimitUntilAHandshakeEnds() {
-        var limiter = new HandshakeLimiter<String>(10, 1);
+        var limiter = new FairShareLimiter<String>(10, 1);
         limiter.add(A, "a1");
 
         assertThat(limiter.add(A, "a2")).contains("a2");
@@ -27,7 +27,7 @@ class HandshakeLimiterTest {
 
     @Test
     void evictsTheOldestHandshakeOfTheBusiestAddressAtTheTotalLimit() {
-        var limiter = new HandshakeLimiter<String>(3, 3);
+        var limiter = new FairShareLimiter<String>(3, 3);
         limiter.add(B, "b1");
         limiter.add(A, "a1");
         limiter.add(A, "a2");

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.tls;
+
+import java.net.InetAddress;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Optional;
+
+/// Limits the connections of a listener, or those in a handshake, in total and for each address.
+///
+/// At the total limit, a new connection replaces the oldest one of the address that has the most.
+/// Peers that hold connections without using them therefore cannot lock out other addresses.
+///
+/// Thread-safe.
+///
+/// @param <C> a connection
+public final class FairShareLimiter<C> {
+    private final int max;
+    private final int maxPerAddress;
+
+    /// The addresses and their connections, both oldest first.
+    private final Map<InetAddress, LinkedHashSet<C>> counted = new LinkedHashMap<>();
+
+    private int count;
+
+    public FairShareLimiter(int max, int maxPerAddress) {
+        this.max = max;
+        this.maxPerAddress = maxPerAddress;
+    }
+
+    /// Adds a connection.
+    ///
+    /// @return the connection that the caller must close, if any, which is no longer counted; it
+    ///   may be the new one
+    public synchronized Optional<C> add(InetAddress address, C connection) {
+        var own = counted.get(address);
+        int ownCount = own == null ? 0 : own.size();
+        if (ownCount >= maxPerAddress) {
+            return Optional.of(connection);
+        }
+        C evicted = null;
+        if (count >= max) {
+            var largest =
+                    Collections.max(
+                            counted.entrySet(),
+                            Comparator.comparingInt(entry -> entry.getValue().size()));
+            if (largest.getValue().size() <= ownCount) {
+                return Optional.of(connection);
+            }
+            evicted = largest.getValue().getFirst();
+            remove(largest.getKey(), evicted);
+        }
+        counted.computeIfAbsent(address, _ -> new LinkedHashSet<>()).add(connection);
+        count++;
+        return Optional.ofNullable(evicted);
+    }
+
+    /// Stops counting a connection. Has no effect if it is not counted.
+    public synchronized void remove(InetAddress address, C connection) {
+        var own = counted.get(address);
+        if (own != null && own.remove(connection)) {
+            count--;
+            if (own.isEmpty()) {
+                counted.remove(address);
+            }
+        }
+    }
+}
