@@ -55,7 +55,7 @@ public final class GatewayService {
             RequestResources resources,
             Class<? extends Channel> channelType,
             @Nullable PeerEncryption encryption) {
-        this.encryption = encryption;
+        this.encryption = encryption == null ? null : new HandshakeThrottle(encryption);
         this.router = router;
         this.image = image;
         this.access = access;
