@@ -72,6 +72,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -210,6 +212,20 @@ class PeerTlsTest {
             } finally {
                 channel.shutdownNow();
             }
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"INTERNAL", "QUORUM"})
+    void nodeGetsNoSessionTicket(Listener listener) throws Exception {
+        var peer = new TlsPeer(secondNode);
+        try (var socket = peer.open(address(listener).port(), "h2")) {
+            socket.getOutputStream().write(PREFACE);
+            assertThat(socket.getInputStream().read()).isZero();
+
+            // The JDK stores each ticket as a session of its own.
+            assertThat(Collections.list(peer.context().getClientSessionContext().getIds()))
+                    .allMatch(id -> Arrays.equals(id, socket.getSession().getId()));
         }
     }
 

@@ -93,6 +93,11 @@ public final class ServerTls {
         try {
             var context = SSLContext.getInstance("TLS");
             context.init(identity, verifier, RANDOM);
+            if (isNodeRequired) {
+                // The JDK issues no session ticket for a timeout beyond TLS 1.3's maximum. Clients
+                // still get one, because the JDK would announce it in TLS 1.2 and then omit it.
+                context.getServerSessionContext().setSessionTimeout(Integer.MAX_VALUE);
+            }
             var engine = context.createSSLEngine();
             engine.setUseClientMode(false);
             engine.setSSLParameters(parameters());
