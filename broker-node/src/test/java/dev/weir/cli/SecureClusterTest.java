@@ -8,6 +8,7 @@ import dev.weir.broker.TestCertificates;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.Listener;
 import dev.weir.broker.problem.core.HealthCode;
+import dev.weir.broker.security.Principal;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.LeaderRouting;
 import dev.weir.client.ProducerConfig;
@@ -37,6 +38,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
@@ -79,11 +81,7 @@ class SecureClusterTest {
         try (var writes = startWrites("operations", 1)) {
             cluster.run("cluster reassign operations --partition 0 --to 4,3,2 --wait").succeeded();
             cluster.run("cluster voters 2,3,4").succeeded();
-            int controller =
-                    Integer.parseInt(
-                            cluster.run("cluster quorum")
-                                    .succeeded()
-                                    .replaceAll("(?s)leader (\\d).*", "$1"));
+            int controller = controller();
 
             cluster.stop(controller);
             writes.awaitProgress();
@@ -193,6 +191,42 @@ class SecureClusterTest {
         }
     }
 
+    /// Without the controller, the other nodes need new connections, which they cannot open.
+    @Test
+    void renewalRestoresRunningNodesWhoseCertificatesHaveExpired() throws Exception {
+        try (var writes = startWrites("running", 1)) {
+            writes.stopAll();
+            int controller = controller();
+            int other = controller == 1 ? 2 : 1;
+            var authority = new TestCertificates();
+            var expiry = Instant.now().plusSeconds(4);
+            for (int id = 1; id <= 4; id++) {
+                install(authority, id, expiry);
+            }
+            for (int id = 1; id <= 4; id++) {
+                awaitProblem(id, HealthCode.CERTIFICATE_EXPIRING, "expired at");
+            }
+
+            cluster.stop(controller);
+            install(authority, controller, expiry.plus(Duration.ofDays(365)));
+            var restarted =
+                    CompletableFuture.runAsync(
+                            () -> cluster.start(controller), Thread::startVirtualThread);
+            awaitProblem(other, HealthCode.PEER_TLS_FAILED, "expired");
+            assertThat(restarted).isNotDone();
+            renew("");
+
+            restarted.join();
+            cluster.awaitReady();
+            writes.startGrpc(cluster.asAdmin());
+            writes.startKafka(
+                    cluster.address(1, Listener.CLIENT).toString(),
+                    Optional.of(cluster.adminProfile()));
+            writes.awaitProgress();
+            writes.assertStoredOnce(cluster.asAdmin());
+        }
+    }
+
     @Test
     void nodeWithForeignCertificateIsReportedWithCauseOnBothSides() throws Exception {
         cluster.stop(4);
@@ -249,6 +283,31 @@ class SecureClusterTest {
         }
         writes.awaitProgress();
         return writes;
+    }
+
+    private static int controller() {
+        return Integer.parseInt(
+                cluster.run("cluster quorum").succeeded().replaceAll("(?s)leader (\\d).*", "$1"));
+    }
+
+    /// Gives a node a certificate with an exact expiry, and adds its authority to the trusted ones.
+    private static void install(TestCertificates authority, int id, Instant expiry)
+            throws IOException {
+        var tlsDir = cluster.config(id).get(BrokerConfigKey.TLS_DIR);
+        var trusted = Files.readString(tlsDir.resolve("ca.crt"));
+        authority.issue(tlsDir, new Principal.Node(id), builder -> builder.notAfter(expiry));
+        Files.writeString(tlsDir.resolve("ca.crt"), trusted + authority.authorityPem());
+    }
+
+    private static void awaitProblem(int id, HealthCode code, String text) throws Exception {
+        await(
+                Duration.ofSeconds(60),
+                () ->
+                        cluster.node(id).problems().current().stream()
+                                .anyMatch(
+                                        each ->
+                                                each.code() == code
+                                                        && each.message().contains(text)));
     }
 
     private static void renew(String options) {
