@@ -99,6 +99,31 @@ class TlsListenerTest {
                 });
     }
 
+    /// After a TLS 1.3 handshake, `startHandshake` sends a key update.
+    @Test
+    void keyUpdatesAreServedButAFloodIsRefusedEvenBetweenRequests() throws Exception {
+        try (var socket = node.admin.open(node.port())) {
+            TlsNode.Attempt fiftyUpdates =
+                    () -> {
+                        for (int i = 0; i < 50; i++) {
+                            socket.startHandshake();
+                            TlsPeer.callOn(socket);
+                        }
+                    };
+            fiftyUpdates.run();
+
+            node.assertRefused(
+                    RefusalCause.KEY_UPDATE_FLOOD,
+                    () ->
+                            assertThatThrownBy(
+                                            () -> {
+                                                fiftyUpdates.run();
+                                                fiftyUpdates.run();
+                                            })
+                                    .isInstanceOf(IOException.class));
+        }
+    }
+
     @Test
     void tls11IsRefusedWithProtocolVersionAlert() throws Exception {
         // A ClientHello with a zero random, one cipher suite and no extensions.

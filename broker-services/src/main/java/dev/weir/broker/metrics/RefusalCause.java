@@ -33,7 +33,7 @@ public enum RefusalCause {
     HEADER_FLOOD("the peer sent HTTP/2 headers that are too large or in too many frames"),
     PROTOCOL_ERROR("the peer violated the HTTP/2 protocol"),
     SLOW_REQUEST("the peer sends its request too slowly"),
-    UNREAD_RESPONSES("the peer keeps sending TLS messages without reading the responses");
+    KEY_UPDATE_FLOOD("the peer sent too many TLS key updates or other records without data");
 
     private final String description;
 

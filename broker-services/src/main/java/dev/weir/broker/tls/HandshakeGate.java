@@ -18,6 +18,7 @@ import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import org.jspecify.annotations.Nullable;
 
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -34,9 +35,12 @@ final class HandshakeGate extends ChannelDuplexHandler {
     /// connection, and the peer would then see that instead of the alert.
     private static final long LINGER_MS = 1_000;
 
-    /// The maximum number of unsent records. [PacedWriter] stays far below it, so only the replies
-    /// to a flood of key updates can reach it.
-    private static final int MAX_UNSENT_RECORDS = 8_192;
+    /// The maximum number of records without data in one window. They are key updates, each of
+    /// which costs the event loop a key derivation and may require a reply. Real peers send a few a
+    /// day.
+    private static final int MAX_EMPTY_RECORDS = 100;
+
+    private static final long EMPTY_RECORDS_WINDOW_NS = TimeUnit.MINUTES.toNanos(1);
 
     private static final int ALERT_BYTES = 7;
     private static final int ALERT_PREFIX = 0x15030300;
@@ -62,7 +66,7 @@ final class HandshakeGate extends ChannelDuplexHandler {
     private @Nullable Runnable task;
 
     private boolean isLingering;
-    private boolean hasDecrypted;
+    private long decryptedRecords;
 
     HandshakeGate(TlsAcceptor acceptor, Channel channel) {
         this.acceptor = acceptor;
@@ -109,7 +113,7 @@ final class HandshakeGate extends ChannelDuplexHandler {
     private void onFirstBytes(ChannelHandlerContext ctx, ByteBuf bytes) {
         if (!PlaintextReply.isPlaintext(bytes)) {
             state = State.HANDSHAKING;
-            var ssl = acceptor.newHandler(this::runTask);
+            var ssl = new RecordCountingHandler();
             RecordBuffers.configure(ssl);
             ctx.pipeline().addAfter(ctx.name(), null, ssl);
             var sslName = ctx.pipeline().context(ssl).name();
@@ -136,16 +140,12 @@ final class HandshakeGate extends ChannelDuplexHandler {
 
     private void readEstablished(ChannelHandlerContext ctx, ByteBuf bytes) {
         int sizeBytes = bytes.readableBytes();
-        hasDecrypted = false;
+        long decryptedBefore = decryptedRecords;
         ctx.fireChannelRead(bytes);
-        if (hasDecrypted) {
+        if (decryptedRecords > decryptedBefore) {
             trickle.onComplete();
         } else if (trickle.onPiece(sizeBytes)) {
             abort(RefusalCause.SLOW_REQUEST);
-        }
-        var unsent = channel.unsafe().outboundBuffer();
-        if (unsent != null && unsent.size() > MAX_UNSENT_RECORDS) {
-            abort(RefusalCause.UNREAD_RESPONSES);
         }
     }
 
@@ -239,12 +239,52 @@ final class HandshakeGate extends ChannelDuplexHandler {
         }
     }
 
+    /// The connection's `SslHandler`. With the JDK's engine, it decodes one record for each call.
+    private final class RecordCountingHandler extends SslHandler {
+        private long windowStartNs = System.nanoTime();
+        private int emptyRecords;
+
+        RecordCountingHandler() {
+            super(acceptor.newEngine(), HandshakeGate.this::runTask);
+            // The gate has its own timeout, which starts before the first byte.
+            setHandshakeTimeoutMillis(0);
+        }
+
+        @Override
+        protected void decode(ChannelHandlerContext ctx, ByteBuf input, List<Object> out)
+                throws SSLException {
+            if (emptyRecords > MAX_EMPTY_RECORDS) {
+                input.skipBytes(input.readableBytes());
+                return;
+            }
+            int readableBefore = input.readableBytes();
+            long decryptedBefore = decryptedRecords;
+            super.decode(ctx, input, out);
+            if (state == State.ESTABLISHED
+                    && decryptedRecords == decryptedBefore
+                    && input.readableBytes() < readableBefore) {
+                onEmptyRecord();
+            }
+        }
+
+        private void onEmptyRecord() {
+            long nowNs = System.nanoTime();
+            if (nowNs - windowStartNs > EMPTY_RECORDS_WINDOW_NS) {
+                windowStartNs = nowNs;
+                emptyRecords = 0;
+            }
+            if (++emptyRecords > MAX_EMPTY_RECORDS) {
+                abort(RefusalCause.KEY_UPDATE_FLOOD);
+            }
+        }
+    }
+
     /// Receives the results of the `SslHandler`, and keeps its exceptions from the protocols, which
     /// would log them as their own.
     private final class SslObserver extends ChannelInboundHandlerAdapter {
         @Override
         public void channelRead(ChannelHandlerContext ctx, Object message) {
-            hasDecrypted = true;
+            decryptedRecords++;
             ctx.fireChannelRead(message);
         }
 

@@ -14,11 +14,11 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import org.jspecify.annotations.Nullable;
 
 import java.util.List;
-import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSession;
 
 /// Adds TLS to the connections of a Netty listener, below the detection of their protocol.
@@ -135,13 +135,10 @@ public final class TlsAcceptor implements AutoCloseable {
         return threads;
     }
 
-    /// Returns a handler without a timeout of its own, which runs handshake tasks on `tasks`.
-    SslHandler newHandler(Executor tasks) {
+    SSLEngine newEngine() {
         var engine = tls.newEngine();
         engine.setHandshakeApplicationProtocolSelector((_, offered) -> selectProtocol(offered));
-        var handler = new SslHandler(engine, tasks);
-        handler.setHandshakeTimeoutMillis(0);
-        return handler;
+        return engine;
     }
 
     /// Chooses the ALPN protocol (RFC 7301). Browsers offer both HTTP versions, gRPC clients only
