@@ -32,7 +32,7 @@ import java.util.stream.Stream;
         description = {
             "Manages the permissions of users.",
             "A user may do only what an ACL allows and no ACL denies; see"
-                + " docs/reference/permissions.md."
+                    + " docs/reference/permissions.md."
         },
         footer = {
             "",
@@ -86,7 +86,7 @@ final class AclCommand extends Subcommand.Group {
             sortOptions = false,
             description =
                     "Allows operations to a user, who need not exist. ACLs that exist already are"
-                        + " kept.",
+                            + " kept.",
             footer = {
                 "",
                 "Examples:",
@@ -108,7 +108,7 @@ final class AclCommand extends Subcommand.Group {
             sortOptions = false,
             description =
                     "Denies operations to a user, whatever other ACLs allow. It does not affect"
-                        + " super users.",
+                            + " super users.",
             footer = {
                 "",
                 "Examples:",
@@ -128,7 +128,7 @@ final class AclCommand extends Subcommand.Group {
             sortOptions = false,
             description = {
                 "Deletes the ACLs that 'weir acl grant' creates with the same arguments. Without"
-                    + " --host, it deletes them for every host.",
+                        + " --host, it deletes them for every host.",
                 "The exit code is 1 if no ACL was deleted."
             },
             footer = {
@@ -178,7 +178,7 @@ final class AclCommand extends Subcommand.Group {
             if (response.getDeletedCount() == 0 && !isOptional) {
                 throw new CommandFailedException(
                         "no ACL matches, so nothing was revoked: 'weir acl list' shows the ACLs,"
-                            + " which must be named exactly");
+                                + " which must be named exactly");
             }
             if (isJsonOutput()) {
                 out().println(
@@ -258,7 +258,7 @@ final class AclCommand extends Subcommand.Group {
             name = "list",
             description =
                     "Lists all ACLs, or those that apply to a user or a resource, including"
-                        + " prefixes and wildcards.",
+                            + " prefixes and wildcards.",
             footer = {
                 "",
                 "Examples:",

@@ -34,7 +34,7 @@ final class AclOptions {
     private static final Set<AclOperation> CLUSTER_OPERATIONS =
             operations(
                     "all create alter describe cluster-action describe-configs alter-configs"
-                        + " idempotent-write");
+                            + " idempotent-write");
     private static final Set<AclOperation> TRANSACTION_OPERATIONS =
             operations("all write describe two-phase-commit");
 
@@ -49,7 +49,7 @@ final class AclOptions {
             paramLabel = "TOPIC",
             description =
                     "Reading a topic. Here and below, a name is 'orders', the prefix 'orders*', or"
-                        + " '*' for all, and an option may be repeated.")
+                            + " '*' for all, and an option may be repeated.")
     private List<String> readTopics = List.of();
 
     @Option(names = "--write", paramLabel = "TOPIC", description = "Writing to a topic.")
@@ -60,7 +60,7 @@ final class AclOptions {
             paramLabel = "GROUP",
             description =
                     "Consuming in a group. With --operation, those operations on the group"
-                        + " instead.")
+                            + " instead.")
     private List<String> groups = List.of();
 
     @Option(
@@ -70,8 +70,8 @@ final class AclOptions {
             converter = OperationConverter.class,
             description =
                     "An operation on --topic, --group, --transactional-id or --cluster: read,"
-                        + " write, create, delete, alter, describe, describe-configs,"
-                        + " alter-configs, cluster-action, idempotent-write or all.")
+                            + " write, create, delete, alter, describe, describe-configs,"
+                            + " alter-configs, cluster-action, idempotent-write or all.")
     private List<AclOperation> operations = List.of();
 
     @Option(names = "--topic", paramLabel = "TOPIC", description = "A topic for --operation.")
@@ -194,7 +194,7 @@ final class AclOptions {
         if (!readTopics.isEmpty() || !writeTopics.isEmpty()) {
             throw invalid(
                     "--read and --write cannot be combined with --operation; use --topic, or two"
-                        + " commands");
+                            + " commands");
         }
         var cluster = isCluster ? List.of(Acl.CLUSTER_NAME) : List.<String>of();
         var acls = new ArrayList<AclBinding>();

@@ -30,7 +30,7 @@ final class PasswordOption {
             paramLabel = "FILE",
             description =
                     "Read the password from this file; a final line break is ignored. Default: ask"
-                        + " on the terminal, or else read standard input.")
+                            + " on the terminal, or else read standard input.")
     private @Nullable Path file;
 
     /// Returns the password from the file, the terminal or standard input.

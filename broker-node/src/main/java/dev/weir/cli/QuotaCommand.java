@@ -23,7 +23,7 @@ import java.util.TreeMap;
         mixinStandardHelpOptions = true,
         description =
                 "Limits the throughput of users and client ids on each node; see"
-                    + " docs/guides/quotas.md.",
+                        + " docs/guides/quotas.md.",
         footer = {
             "",
             "Examples:",
@@ -50,12 +50,12 @@ final class QuotaCommand extends Subcommand.Group {
             sortOptions = false,
             description =
                     "Sets limits, and keeps the others. A client that exceeds a limit is slowed"
-                        + " down.",
+                            + " down.",
             footer = {
                 "",
                 "Examples:",
                 "  weir quota set --user alice --producer-byte-rate 10MiB --consumer-byte-rate"
-                    + " 50MiB",
+                        + " 50MiB",
                 "  weir quota set --default-user --producer-byte-rate 1MiB",
                 "  weir quota set --user alice --client-id reports --consumer-byte-rate 5MiB"
             })
@@ -137,7 +137,7 @@ final class QuotaCommand extends Subcommand.Group {
             if (keys.isEmpty() && !isOptional) {
                 throw new CommandFailedException(
                         "there is no such quota, so nothing was deleted: 'weir quota list' shows"
-                            + " the quotas");
+                                + " the quotas");
             }
             security.alterQuotas(
                     List.of(

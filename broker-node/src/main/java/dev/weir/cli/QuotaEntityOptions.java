@@ -25,7 +25,7 @@ final class QuotaEntityOptions {
             paramLabel = "ID",
             description =
                     "The quota of this client id, which the client chooses. May be combined with a"
-                        + " user.")
+                            + " user.")
     private @Nullable String clientId;
 
     @Option(

@@ -100,7 +100,7 @@ final class ServerCommand implements Callable<Integer> {
         for (var listener : config.exposedListeners()) {
             logger.warn(
                     "{} is not a loopback address and accepts connections without TLS, because of"
-                        + " insecure.listeners",
+                            + " insecure.listeners",
                     config.describe(listener));
         }
         var node = BrokerNode.launch(config);

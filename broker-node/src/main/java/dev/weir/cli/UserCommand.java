@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
         description = {
             "Manages the users that log in with a password.",
             "A user with a certificate or a token need not be created. Permissions are granted with"
-                + " 'weir acl'."
+                    + " 'weir acl'."
         },
         footer = {
             "",
@@ -44,7 +44,7 @@ final class UserCommand extends Subcommand.Group {
             name = "create",
             description =
                     "Creates a user with a password. The user has the permissions of the ACLs that"
-                        + " name it.",
+                            + " name it.",
             footer = {
                 "",
                 "Examples:",
@@ -162,7 +162,7 @@ final class UserCommand extends Subcommand.Group {
             name = "whoami",
             description =
                     "Shows the user as which the cluster sees this command. It needs no"
-                        + " permission.",
+                            + " permission.",
             footer = {
                 "",
                 "Examples:",

@@ -110,7 +110,7 @@ class ProfileCommandsTest {
         assertThat(error(new TestCertificates().user(directory, "ann"), "topic list"))
                 .isEqualTo(
                         "the certificate of %s is not signed by an authority in %s: use the ca.crt"
-                            + " of that cluster",
+                                + " of that cluster",
                         address, directory.resolve("ca.crt"));
         assertThat(error(AUTHORITY.trustOnly(directory), "topic list"))
                 .startsWith(
@@ -134,7 +134,7 @@ class ProfileCommandsTest {
         assertThat(error(AUTHORITY.trustOnly(directory), "cluster health --wait"))
                 .isEqualTo(
                         "authentication failed: the user name or password is wrong"
-                            + " (UNAUTHENTICATED): check the credentials that %s names",
+                                + " (UNAUTHENTICATED): check the credentials that %s names",
                         settings);
     }
 

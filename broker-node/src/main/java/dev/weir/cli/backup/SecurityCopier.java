@@ -31,7 +31,7 @@ final class SecurityCopier {
 
     private static final String REMEDY =
             "correct this and run the command again, or leave out ACLs and quotas with"
-                + " --skip-security";
+                    + " --skip-security";
 
     private final SecurityAdmin admin;
     private final ClusterRetrier retrier;

@@ -84,14 +84,19 @@ class UserQuotasTest {
     private static void produceWithPassword(TestNode node, Path tls) throws Exception {
         var config =
                 Map.<String, Object>of(
-                        "bootstrap.servers", "127.0.0.1:" + node.node().port(),
-                        "security.protocol", "SASL_SSL",
-                        "ssl.truststore.type", "PEM",
-                        "ssl.truststore.location", tls.resolve("ca.crt").toString(),
-                        "sasl.mechanism", "PLAIN",
+                        "bootstrap.servers",
+                        "127.0.0.1:" + node.node().port(),
+                        "security.protocol",
+                        "SASL_SSL",
+                        "ssl.truststore.type",
+                        "PEM",
+                        "ssl.truststore.location",
+                        tls.resolve("ca.crt").toString(),
+                        "sasl.mechanism",
+                        "PLAIN",
                         "sasl.jaas.config",
-                                "org.apache.kafka.common.security.plain.PlainLoginModule required"
-                                    + " username=alice password=secret;");
+                        "org.apache.kafka.common.security.plain.PlainLoginModule required"
+                                + " username=alice password=secret;");
         try (var producer =
                 new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
             producer.send(new org.apache.kafka.clients.producer.ProducerRecord<>(TOPIC, VALUE))

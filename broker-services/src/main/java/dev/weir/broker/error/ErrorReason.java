@@ -320,7 +320,7 @@ public enum ErrorReason {
     UNAUTHENTICATED(
             Retry.NO,
             "The call has no credentials, or its certificate, password or token was refused. The"
-                + " message gives the cause.",
+                    + " message gives the cause.",
             "Set `WEIR_PROFILE`, or send valid credentials. See `docs/guides/authentication.md`."),
     CREDENTIALS_EXPIRED(
             Retry.YES,

@@ -20,7 +20,7 @@ final class PemKeys {
     private static final Pattern KEY =
             Pattern.compile(
                     "-----BEGIN (RSA |EC |ENCRYPTED |)PRIVATE KEY-----(.*?)-----END \\1PRIVATE"
-                        + " KEY-----",
+                            + " KEY-----",
                     Pattern.DOTALL);
     private static final int INTEGER = 0x02;
     private static final int OCTET_STRING = 0x04;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.security;
 
-
 /// An ACL binding with Kafka's model: it allows or denies one operation on some resources to a
 /// principal at a host. Ordered by principal, resource and operation.
 ///

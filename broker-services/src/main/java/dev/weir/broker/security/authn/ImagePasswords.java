@@ -32,7 +32,7 @@ final class ImagePasswords implements StoredPasswords.Source {
                             @Override
                             @SuppressWarnings(
                                     "ReferenceEquality") // The map keeps its identity unless it
-                                                         // changes.
+                            // changes.
                             public void onSnapshot(ClusterImage image) {
                                 boolean isChanged =
                                         image.security().credentials()

@@ -109,7 +109,7 @@ final class IssuerKeys {
                     .addKeyValue("cause", e.toString())
                     .log(
                             "Failed to fetch the keys of the token issuer; only tokens that are"
-                                + " signed with keys fetched earlier are accepted");
+                                    + " signed with keys fetched earlier are accepted");
             return null;
         }
     }
