@@ -32,8 +32,10 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
@@ -198,6 +200,7 @@ class SecureClusterTest {
             writes.stopAll();
             int controller = controller();
             int other = controller == 1 ? 2 : 1;
+            var validFiles = readTlsFiles();
             var authority = new TestCertificates();
             var expiry = Instant.now().plusSeconds(4);
             for (int id = 1; id <= 4; id++) {
@@ -214,7 +217,9 @@ class SecureClusterTest {
                             () -> cluster.start(controller), Thread::startVirtualThread);
             awaitProblem(other, HealthCode.PEER_TLS_FAILED, "expired");
             assertThat(restarted).isNotDone();
-            renew("");
+            for (var file : validFiles.entrySet()) {
+                Files.writeString(file.getKey(), file.getValue());
+            }
 
             restarted.join();
             cluster.awaitReady();
@@ -288,6 +293,17 @@ class SecureClusterTest {
     private static int controller() {
         return Integer.parseInt(
                 cluster.run("cluster quorum").succeeded().replaceAll("(?s)leader (\\d).*", "$1"));
+    }
+
+    private static Map<Path, String> readTlsFiles() throws IOException {
+        var files = new HashMap<Path, String>();
+        for (int id = 1; id <= 4; id++) {
+            for (var name : List.of("ca.crt", "tls.crt", "tls.key")) {
+                var file = cluster.config(id).get(BrokerConfigKey.TLS_DIR).resolve(name);
+                files.put(file, Files.readString(file));
+            }
+        }
+        return files;
     }
 
     /// Gives a node a certificate with an exact expiry, and adds its authority to the trusted ones.
