@@ -66,6 +66,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
@@ -171,6 +173,25 @@ class PeerTlsTest {
                                 .probe()
                                 .check(new Endpoint("127.0.0.1", TestNode.freePort())))
                 .isEmpty();
+    }
+
+    @Test
+    void probeReportsRefusalWhoseAlertIsLostInAReset() throws Exception {
+        var probe = security(secondNode).probe();
+        try (var server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            var address = new Endpoint("127.0.0.1", server.getLocalPort());
+            var cause =
+                    CompletableFuture.supplyAsync(
+                            () -> probe.check(address), Thread::startVirtualThread);
+            try (var socket = server.accept()) {
+                var secured = new TlsPeer(node.tlsDir).over(socket);
+                secured.setUseClientMode(false);
+                secured.startHandshake();
+                socket.setSoLinger(true, 0);
+            }
+
+            assertThat(cause.join().orElseThrow()).startsWith("it refuses this node's certificate");
+        }
     }
 
     @Test

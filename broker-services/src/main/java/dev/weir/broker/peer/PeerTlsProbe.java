@@ -86,7 +86,13 @@ public final class PeerTlsProbe {
     }
 
     /// A class of its own, so that a node without TLS loads no TLS classes.
-    private record Handshake(PeerContexts contexts) {
+    private static final class Handshake {
+        private final PeerContexts contexts;
+        private boolean isPeerVerified;
+
+        Handshake(PeerContexts contexts) {
+            this.contexts = contexts;
+        }
 
         Optional<String> check(Endpoint address) {
             try (var tcp = connect(address)) {
@@ -102,8 +108,7 @@ public final class PeerTlsProbe {
         }
 
         private void exchange(Socket tcp, Endpoint address) throws IOException {
-            // Any node will do: another node at the address is not a fault of TLS.
-            var factory = contexts.create(_ -> true).getSocketFactory();
+            var factory = contexts.create(_ -> onPeerVerified()).getSocketFactory();
             try (var socket = (SSLSocket) factory.createSocket(tcp, null, address.port(), true)) {
                 var parameters = socket.getSSLParameters();
                 parameters.setProtocols(new String[] {QuorumTls.PROTOCOL});
@@ -115,6 +120,12 @@ public final class PeerTlsProbe {
             }
         }
 
+        /// Accepts any node, because another node at the address is not a fault of TLS.
+        private boolean onPeerVerified() {
+            isPeerVerified = true;
+            return true;
+        }
+
         private Optional<String> explain(IOException failure, Endpoint address) {
             if (find(failure, SocketTimeoutException.class).isPresent()) {
                 return Optional.empty();
@@ -122,7 +133,8 @@ public final class PeerTlsProbe {
             if (find(failure, CertificateException.class).isPresent()) {
                 return Optional.of(describeCertificate(failure));
             }
-            if (String.valueOf(failure.getMessage()).contains("fatal alert")) {
+            // The reset of the connection often overtakes the peer's alert.
+            if (isPeerVerified || String.valueOf(failure.getMessage()).contains("fatal alert")) {
                 return Optional.of(describeRefusal());
             }
             return plaintextResponse(address) == HTTP2_FRAME
