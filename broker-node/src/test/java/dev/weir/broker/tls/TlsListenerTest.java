@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.TestCertificates;
 import dev.weir.broker.TestNode;
+import dev.weir.broker.config.Listener;
 import dev.weir.broker.metrics.RefusalCause;
 import dev.weir.broker.security.Principal;
 
@@ -18,6 +19,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -194,15 +197,28 @@ class TlsListenerTest {
                                 .isInstanceOf(SSLException.class));
     }
 
-    @Test
-    void unencryptedAlertOfOpenSslIsCountedAsRejection() throws Exception {
+    /// The alerts are OpenSSL's `unknown_ca` and the JDK's `user_canceled`.
+    @ParameterizedTest
+    @CsvSource({
+        "CLIENT, 0230, REJECTED_BY_PEER",
+        "QUORUM, 0230, REJECTED_BY_PEER",
+        "QUORUM, 015a, CLOSED_BY_PEER"
+    })
+    void unencryptedAlertIsCountedByItsMeaning(Listener listener, String alert, RefusalCause cause)
+            throws Exception {
+        int port =
+                listener == Listener.CLIENT
+                        ? node.port()
+                        : node.node.config().get(listener.addressKey()).port();
         node.assertRefused(
-                RefusalCause.REJECTED_BY_PEER,
+                listener.label(),
+                cause,
                 () -> {
-                    try (var socket = TlsPeer.socket("127.0.0.1", node.port())) {
+                    try (var socket = TlsPeer.socket("127.0.0.1", port)) {
                         socket.getOutputStream().write(node.admin.clientHello());
                         socket.getInputStream().read();
-                        socket.getOutputStream().write(HexFormat.of().parseHex("15030300020230"));
+                        socket.getOutputStream()
+                                .write(HexFormat.of().parseHex("1503030002" + alert));
                         TlsPeer.readToEnd(socket);
                     }
                 });

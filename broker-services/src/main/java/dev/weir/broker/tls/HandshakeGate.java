@@ -42,9 +42,6 @@ final class HandshakeGate extends ChannelDuplexHandler {
 
     private static final long EMPTY_RECORDS_WINDOW_NS = TimeUnit.MINUTES.toNanos(1);
 
-    private static final int ALERT_BYTES = 7;
-    private static final int ALERT_PREFIX = 0x15030300;
-
     private enum State {
         AWAITING_FIRST_BYTE,
         HANDSHAKING,
@@ -100,8 +97,6 @@ final class HandshakeGate extends ChannelDuplexHandler {
         var bytes = (ByteBuf) message;
         if (state == State.AWAITING_FIRST_BYTE && bytes.isReadable()) {
             onFirstBytes(ctx, bytes);
-        } else if (state == State.HANDSHAKING && isUnencryptedAlert(bytes)) {
-            abort(RefusalCause.REJECTED_BY_PEER);
         }
         switch (state) {
             case AWAITING_FIRST_BYTE, ENDED -> bytes.release();
@@ -129,13 +124,6 @@ final class HandshakeGate extends ChannelDuplexHandler {
             var _ = ctx.write(PlaintextReply.to(bytes));
             linger(ctx);
         }
-    }
-
-    /// OpenSSL rejects a certificate this way even in TLS 1.3, and the JDK would report only that
-    /// it cannot decrypt the record.
-    private static boolean isUnencryptedAlert(ByteBuf bytes) {
-        return bytes.readableBytes() == ALERT_BYTES
-                && bytes.getInt(bytes.readerIndex()) == ALERT_PREFIX;
     }
 
     private void readEstablished(ChannelHandlerContext ctx, ByteBuf bytes) {

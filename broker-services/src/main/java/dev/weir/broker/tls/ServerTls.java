@@ -50,6 +50,8 @@ public final class ServerTls {
         "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256"
     };
 
+    private static final String UNENCRYPTED_ALERT = "Unexpected plaintext alert";
+
     private static final SecureRandom RANDOM = new SecureRandom();
 
     private final KeyManager[] identity;
@@ -152,7 +154,8 @@ public final class ServerTls {
                     || each instanceof Errors.NativeIoException) {
                 cause = RefusalCause.CLOSED_BY_PEER;
                 break;
-            } else if (detail.isEmpty() && !(each instanceof DecoderException)) {
+            } else if (isUnencryptedAlert(each)
+                    || (detail.isEmpty() && !(each instanceof DecoderException))) {
 
                 detail = String.valueOf(each.getMessage());
                 cause = causeOf(detail);
@@ -161,9 +164,18 @@ public final class ServerTls {
         refusals.record(cause, peer, detail);
     }
 
+    /// OpenSSL rejects a certificate this way even in TLS 1.3, and the JDK cancels a handshake. The
+    /// JDK wraps it in an exception that says nothing.
+    private static boolean isUnencryptedAlert(Throwable failure) {
+        return String.valueOf(failure.getMessage()).startsWith(UNENCRYPTED_ALERT);
+    }
+
     /// Classifies by the message, because the JDK has no exception types for these cases.
     private static RefusalCause causeOf(String message) {
-        if (message.contains("Received fatal alert")) {
+        if (message.endsWith("user_canceled") || message.endsWith("close_notify")) {
+            return RefusalCause.CLOSED_BY_PEER;
+        }
+        if (message.contains("Received fatal alert") || message.startsWith(UNENCRYPTED_ALERT)) {
             return RefusalCause.REJECTED_BY_PEER;
         }
         if (message.contains("Empty client certificate chain")) {
