@@ -25,7 +25,9 @@ final class StartupErrors {
     /// unchanged.
     static RuntimeException explain(RuntimeException failure) {
         var denied = PermissionDiagnostics.explain(failure);
-        if (denied.isPresent() && !(failure instanceof BrokerStartException)) {
+        // These two have their own remedy. The general one applies only to data directories.
+        if (denied.isPresent()
+                && !(failure instanceof BrokerStartException || failure instanceof TlsException)) {
             return new BrokerStartException(denied.get(), failure);
         }
         return switch (failure) {
