@@ -117,7 +117,8 @@ class ProfileCommandsTest {
                         address
                                 + " rejected the certificate "
                                 + certificate
-                                + ", issued by CN=Test CA");
+                                + ", issued by CN=Test CA")
+                .contains("check that this is a client port");
         assertThat(error(expiringIn(Duration.ofHours(-1)), "topic list"))
                 .startsWith(
                         address + " rejected the certificate " + certificate + ", which expired at")

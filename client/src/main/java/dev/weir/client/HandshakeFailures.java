@@ -73,7 +73,7 @@ final class HandshakeFailures {
                                     + " does not use TLS: connect without TLS, or set tls.dir on"
                                     + " the node";
                     case SERVER_CERTIFICATE_EXPIRED ->
-                            "the certificate of %s has expired or is not valid yet (%s): renew it with 'weir cert renew', or correct this machine's clock"
+                            "the certificate of %s has expired or is not valid yet (%s): renew it with 'weir cert renew' and copy it to the node, or correct this machine's clock"
                                     .formatted(address, detail);
                     case SERVER_CERTIFICATE_UNTRUSTED ->
                             "the certificate of %s is not signed by an authority in %s: use the ca.crt of that cluster"
@@ -138,7 +138,7 @@ final class HandshakeFailures {
             return "%s, which is not valid before %s: check the clocks"
                     .formatted(rejected, notBefore);
         }
-        return "%s, issued by %s: create one with 'weir cert user' from the authority in the node's ca.crt"
+        return "%s, issued by %s: check that this is a client port, or create one with 'weir cert user' from the authority in the node's ca.crt"
                 .formatted(rejected, own.get().getIssuerX500Principal().getName());
     }
 
