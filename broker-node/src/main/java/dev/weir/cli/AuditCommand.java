@@ -43,7 +43,7 @@ final class AuditCommand extends ClientCommand {
     @Option(
             names = "--since",
             paramLabel = "TIME",
-            description = "Omit earlier events. " + TimestampParser.SYNTAX_HELP)
+            description = "Omit events before TIME: " + TimestampParser.SYNTAX_HELP)
     private @Nullable String since;
 
     @Option(

@@ -128,7 +128,10 @@ final class CertCommand extends Subcommand.Group {
     static final class User extends DirectoryCommand {
         private static final int MAX_NAME_BYTES = 80;
 
-        @Parameters(paramLabel = "NAME", description = "The name of the user in ACLs and quotas.")
+        @Parameters(
+                paramLabel = "NAME",
+                converter = UserNameConverter.class,
+                description = "The name of the user in ACLs and quotas.")
         private String name = "";
 
         @Option(

@@ -223,12 +223,19 @@ final class ClusterInitCommand implements Callable<Integer> {
                           2. export WEIR_PROFILE=%s, and run: weir cluster health
                           3. Keep %s private and backed up. 'weir cert renew' needs it.
                         """,
-                        clusterId == null
-                                ? "Copy each node's tls directory to its host, and follow"
-                                        + " docs/guides/securing-a-running-cluster.md"
-                                : "Copy each node's directory to its host, and run there: weir"
-                                        + " server --config node-ID/weir.properties",
+                        firstStep(clusterId != null),
                         directory.adminProfile().toAbsolutePath(),
                         root);
+    }
+
+    private String firstStep(boolean hasConfiguration) {
+        if (hasConfiguration) {
+            return "Copy each node's directory to its host, and run there: weir server --config"
+                    + " node-ID/weir.properties";
+        }
+        return "Copy each node's tls directory to its host, and follow "
+                + (hosts.added.isEmpty()
+                        ? "docs/guides/securing-a-running-cluster.md"
+                        : "'Add a node' in docs/guides/scaling.md");
     }
 }

@@ -78,7 +78,13 @@ final class QuotaCommand extends Subcommand.Group {
 
         @Override
         void run(SecurityAdmin security) {
-            var change = QuotaAlteration.newBuilder().setEntity(options.entity());
+            var entity = options.entity();
+            if (entity.getUserName().equals("*") || entity.getClientId().equals("*")) {
+                throw options.invalid(
+                        "'*' is not a wildcard in a quota; use --default-user or"
+                            + " --default-client-id");
+            }
+            var change = QuotaAlteration.newBuilder().setEntity(entity);
             if (producerRate != null) {
                 change.putSet(PRODUCER_RATE, producerRate.doubleValue());
             }

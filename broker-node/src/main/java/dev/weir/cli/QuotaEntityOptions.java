@@ -12,7 +12,11 @@ import picocli.CommandLine.Spec;
 
 /// The options with which `weir quota` names the clients to which a quota applies.
 final class QuotaEntityOptions {
-    @Option(names = "--user", paramLabel = "NAME", description = "The quota of this user.")
+    @Option(
+            names = "--user",
+            paramLabel = "NAME",
+            converter = UserNameConverter.class,
+            description = "The quota of this user.")
     private @Nullable String user;
 
     @Option(

@@ -53,7 +53,10 @@ final class UserCommand extends Subcommand.Group {
                 "  pass show billing | weir user create billing"
             })
     static final class Create extends AbstractSecurityCommand {
-        @Parameters(paramLabel = "NAME", description = "The user's name.")
+        @Parameters(
+                paramLabel = "NAME",
+                converter = UserNameConverter.class,
+                description = "The user's name.")
         private String name = "";
 
         @Mixin private PasswordOption password = new PasswordOption();
@@ -79,7 +82,10 @@ final class UserCommand extends Subcommand.Group {
                 "  weir user set-password billing --password-file /run/secrets/billing"
             })
     static final class SetPassword extends AbstractSecurityCommand {
-        @Parameters(paramLabel = "NAME", description = "The user's name.")
+        @Parameters(
+                paramLabel = "NAME",
+                converter = UserNameConverter.class,
+                description = "The user's name.")
         private String name = "";
 
         @Mixin private PasswordOption password = new PasswordOption();
@@ -108,7 +114,10 @@ final class UserCommand extends Subcommand.Group {
                 "  weir acl revoke alice --all     also remove the user's permissions"
             })
     static final class Delete extends AbstractSecurityCommand {
-        @Parameters(paramLabel = "NAME", description = "The user's name.")
+        @Parameters(
+                paramLabel = "NAME",
+                converter = UserNameConverter.class,
+                description = "The user's name.")
         private String name = "";
 
         @Override

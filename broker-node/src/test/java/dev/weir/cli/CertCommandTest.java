@@ -98,7 +98,7 @@ class CertCommandTest {
     void addedNodesAndUsersAreRenewedWithTheOthers() throws Exception {
         weir("cluster", "init", "--hosts", "127.0.0.1", "--out", root, "--valid-for", "1s");
         weir("cluster", "init", "--add-host", "127.0.0.1", "--out", root);
-        weir("cert", "user", "../Zoë, a=b", "--dir", root);
+        weir("cert", "user", "User:../Zoë, a=b", "--dir", root);
         var profile = "users/%2E.%2FZo%C3%AB%2C+a%3Db";
         new TestCertificates().superUser(root.resolve("users/foreign"));
         var foreign = material("users/foreign");
@@ -130,6 +130,8 @@ class CertCommandTest {
     void eachStepOfReplacingTheAuthorityWorksWithThePreviousOne() throws Exception {
         weir("cluster", "init", "--hosts", "7=127.0.0.1", "--out", root, "--certificates-only");
         assertThat(root.resolve("node-7/weir.properties")).doesNotExist();
+        assertThat(weir("cluster", "init", "--add-host", "127.0.0.2", "--out", root))
+                .contains("docs/guides/scaling.md");
         assertThat(weir("cert", "rotate-ca", "switch", "--dir", root))
                 .contains("run 'weir cert rotate-ca prepare' first");
         var original = material("admin");

@@ -103,7 +103,7 @@ class SecurityCommandsTest {
         }
 
         var next = Files.writeString(directory.resolve("next"), "pä,ss=2\r\n");
-        admin("user set-password alice --password-file " + next).succeeded();
+        admin("user set-password User:alice --password-file " + next).succeeded();
         assertThat(as(alice, "user whoami").exitCode()).isOne();
         Files.writeString(password, "pä,ss=2");
         as(alice, "user whoami").succeeded();
@@ -170,6 +170,7 @@ class SecurityCommandsTest {
         assertFails(admin("acl grant dave --read a*b"), 1, "not a wildcard");
         assertFails(admin("quota set --user dave"), 2, "specify --producer-byte-rate");
         assertFails(admin("quota set --producer-byte-rate 1MiB"), 2, "specify --user");
+        assertFails(admin("quota set --user * --producer-byte-rate 1MiB"), 2, "use --default-user");
         assertFails(
                 admin("user create dave --password-file " + directory.resolve("none")),
                 1,
@@ -185,7 +186,7 @@ class SecurityCommandsTest {
     @Test
     void setsListsAndDeletesQuotas() {
         admin(
-                        "quota set --user erin --default-client-id --producer-byte-rate 10GiB"
+                        "quota set --user User:erin --default-client-id --producer-byte-rate 10GiB"
                                 + " --consumer-byte-rate 1MiB")
                 .succeeded();
         admin("quota delete --user erin --default-client-id --consumer-byte-rate").succeeded();
