@@ -421,6 +421,28 @@ class PeerTlsTest {
     }
 
     @Test
+    @Tag("long")
+    void voterIsFoundAlthoughTheHandshakeOutlastsOneStatusCall() throws Exception {
+        var voters = security(secondNode).voters();
+        try (var relay = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            var address = "127.0.0.1:" + relay.getLocalPort();
+            var isRunning =
+                    CompletableFuture.supplyAsync(
+                            () -> VoterProbe.isRunning(voters, voterId(), address),
+                            Thread::startVirtualThread);
+            try (var caller = relay.accept()) {
+                assertThat(isRunning.copy()).failsWithin(3_100, TimeUnit.MILLISECONDS);
+                try (var voter = TlsPeer.socket("127.0.0.1", address(Listener.QUORUM).port())) {
+                    Thread.startVirtualThread(() -> forward(caller, voter));
+                    Thread.startVirtualThread(() -> forward(voter, caller));
+
+                    assertThat(isRunning.join()).isTrue();
+                }
+            }
+        }
+    }
+
+    @Test
     void unfinishedHandshakesOfOneAddressDoNotLockVotersOut() throws Exception {
         int port = address(Listener.QUORUM).port();
         var idle = new ArrayList<Socket>();
@@ -440,6 +462,14 @@ class PeerTlsTest {
             for (var socket : idle) {
                 socket.close();
             }
+        }
+    }
+
+    private static void forward(Socket from, Socket to) {
+        try {
+            from.getInputStream().transferTo(to.getOutputStream());
+        } catch (IOException _) {
+            // The test has closed the sockets.
         }
     }
 

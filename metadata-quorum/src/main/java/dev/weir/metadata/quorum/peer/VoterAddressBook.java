@@ -81,7 +81,7 @@ public final class VoterAddressBook {
     }
 
     /// Looks for a voter that does not respond at `failed`, and switches to the address at which it
-    /// does. Blocks for up to three seconds per other address.
+    /// does. Blocks for a few seconds per other address.
     ///
     /// @param recorded the voter's addresses in Raft configurations
     /// @return whether the address in use has changed

@@ -67,6 +67,11 @@ public final class VoterConnections {
         return builder.build();
     }
 
+    /// Returns whether the connections that this node opens use TLS.
+    boolean usesTls() {
+        return outbound != null;
+    }
+
     /// Makes a status call. Only the target of the request may respond successfully.
     VoterStatusResponse getStatus(
             ManagedChannel channel, CallOptions options, VoterStatusRequest request) {

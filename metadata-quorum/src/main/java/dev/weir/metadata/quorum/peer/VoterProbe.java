@@ -43,7 +43,7 @@ public final class VoterProbe {
         }
     }
 
-    /// Calls a voter. Blocks for at most three seconds.
+    /// Calls a voter. Blocks for at most three seconds, or six with TLS.
     ///
     /// @param voter its peer id
     /// @param address a quorum address, `host:port`
@@ -59,7 +59,8 @@ public final class VoterProbe {
         }
     }
 
-    /// Returns whether a voter responds at an address. Blocks for at most three seconds.
+    /// Returns whether a voter responds at an address. Blocks for at most three seconds, or six
+    /// with TLS.
     public static boolean isRunning(VoterConnections connections, String voter, String address) {
         return call(connections, voter, address) instanceof Result.Running;
     }

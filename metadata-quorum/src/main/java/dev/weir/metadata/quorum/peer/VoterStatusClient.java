@@ -154,6 +154,14 @@ final class VoterStatusClient implements AutoCloseable {
         var channel = connections.open(address);
         try {
             return call(connections, channel, request);
+        } catch (StatusRuntimeException e) {
+            if (!connections.usesTls()
+                    || e.getStatus().getCode() != Status.Code.DEADLINE_EXCEEDED) {
+                throw e;
+            }
+            // The first handshake of a process takes seconds on a busy machine, and a quorum
+            // recovery must not take a running voter for lost. The handshake continues meanwhile.
+            return call(connections, channel, request);
         } finally {
             channel.shutdownNow();
         }
