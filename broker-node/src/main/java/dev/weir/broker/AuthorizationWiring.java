@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import java.util.concurrent.atomic.LongAdder;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.Listener;
@@ -11,7 +12,7 @@ import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.AclAuthorizer;
 import dev.weir.broker.security.AuditLog;
 import dev.weir.broker.security.Authorizer;
-import dev.weir.broker.security.DenialRecorder;
+
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 
@@ -28,8 +29,8 @@ final class AuthorizationWiring {
             Authorizer additional,
             AuditLog audit,
             NodeMetrics metrics) {
-        var denials = new DenialRecorder(audit, System::nanoTime);
-        metrics.count(NodeMetric.ACL_DENIALS, denials::count);
+        var denialCount = new LongAdder();
+        metrics.count(NodeMetric.ACL_DENIALS, denialCount::sum);
         boolean hasTls = config.find(BrokerConfigKey.TLS_DIR) != null;
         boolean isOpen = config.isOpen(Listener.CLIENT);
         var acls =
@@ -39,7 +40,12 @@ final class AuthorizationWiring {
                         task -> Thread.ofVirtual().name("weir-acl-change").start(task));
         // The subscription ends when the metadata source is closed.
         var _ = metadata.subscribe(acls);
-        return new AccessControl(new Restricted(acls, additional), denials);
+        return new AccessControl(
+                additional.equals(Authorizer.ALLOW_ALL) ? acls : new Restricted(acls, additional),
+                denial -> {
+                    denialCount.increment();
+                    audit.record(denial);
+                });
     }
 
     private record Restricted(Authorizer acls, Authorizer additional) implements Authorizer {

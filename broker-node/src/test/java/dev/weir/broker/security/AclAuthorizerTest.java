@@ -225,22 +225,4 @@ class AclAuthorizerTest {
                         () -> access.resolveTopic(image, new RequestedTopic.ById(id), ALICE, READ))
                 .hasMessageContaining("not authorized to READ topic \"t\"");
     }
-
-    @Test
-    void repeatedDenialIsCountedButLoggedOncePerSecond() {
-        var nowNs = new AtomicLong();
-        var recorder = new DenialRecorder(events::add, nowNs::get);
-        var event =
-                new AuditEvent(
-                        AuditEvent.Type.DENIED, "alice", "", "kafka", "READ topic \"t\"", "");
-
-        recorder.record(event);
-        recorder.record(event);
-        assertThat(events).hasSize(1);
-        nowNs.set(1_000_000_000);
-        recorder.record(event);
-
-        assertThat(events).hasSize(2);
-        assertThat(recorder.count()).isEqualTo(3);
-    }
 }

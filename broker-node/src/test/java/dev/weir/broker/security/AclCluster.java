@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security;
 
+import dev.weir.api.v1.AuditServiceGrpc;
 import dev.weir.api.v1.ListTopicsRequest;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.broker.TestCertificates;
@@ -80,6 +81,10 @@ final class AclCluster implements AutoCloseable {
 
     String address(int nodeId) {
         return "127.0.0.1:" + nodes.node(nodeId).port();
+    }
+
+    AuditServiceGrpc.AuditServiceBlockingStub auditLog() {
+        return AuditServiceGrpc.newBlockingStub(stubs.getFirst().getChannel());
     }
 
     /// Returns a profile with a certificate for the user.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security;
 
+import dev.weir.api.v1.ListAuditEventsRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -158,6 +159,27 @@ class AclEnforcementTest {
             assertThatThrownBy(() -> send(producer, name))
                     .hasCauseInstanceOf(TopicAuthorizationException.class);
         }
+    }
+
+    @Test
+    void auditLogCountsEveryRepeatedDenial() {
+        try (var client = cluster.connect("repeater")) {
+            for (int i = 0; i < 3; i++) {
+                assertThatThrownBy(() -> client.admin().describeGroup("g"))
+                        .hasMessageContaining("not authorized");
+            }
+        }
+
+        await(() -> auditedDenials("repeater", "DESCRIBE group \"g\"") == 3);
+    }
+
+    /// Returns how often the audit log says that `user` was denied `action`.
+    private static long auditedDenials(String user, String action) {
+        var request = ListAuditEventsRequest.newBuilder().setFilter(user).build();
+        return cluster.auditLog().listAuditEvents(request).getEventsList().stream()
+                .filter(event -> event.getAction().equals(action))
+                .mapToLong(event -> event.getCount())
+                .sum();
     }
 
     @Test
