@@ -173,6 +173,21 @@ class AclEnforcementTest {
         await(() -> auditedDenials("repeater", "DESCRIBE group \"g\"") == 3);
     }
 
+    @Test
+    void describingGroupWithHiddenAssignmentIsDeniedAndAudited() {
+        createApplication("owner");
+        cluster.createAcls("viewer ALLOW DESCRIBE GROUP owner");
+        try (var consumer = kafkaConsumer("owner", 1, "owner", "consumer");
+                var admin = Admin.create(cluster.kafkaConfig(cluster.profile("viewer"), 1))) {
+            consumer.subscribe(List.of("owner"));
+            await(() -> consumer.poll(POLL).isEmpty() && !consumer.assignment().isEmpty());
+
+            assertThatThrownBy(() -> admin.describeConsumerGroups(List.of("owner")).all().get())
+                    .hasCauseInstanceOf(TopicAuthorizationException.class);
+        }
+        await(() -> auditedDenials("viewer", "DESCRIBE all topics of group \"owner\"") == 1);
+    }
+
     /// Returns how often the audit log says that `user` was denied `action`.
     private static long auditedDenials(String user, String action) {
         var request = ListAuditEventsRequest.newBuilder().setFilter(user).build();

@@ -169,6 +169,21 @@ public final class GroupService {
                                         router.mayDescribe(caller)));
     }
 
+    /// Like [#describeLocal], but requires `DESCRIBE` on every topic that is assigned to a member
+    /// with the consumer protocol, as Kafka does (KAFKA-18813).
+    public CompletableFuture<VisibleGroup> describeAssignments(
+            String group, RequestContext caller) {
+        return describeLocal(group, caller)
+                .thenApply(
+                        visible -> {
+                            if (visible.group().isConsumerProtocol()
+                                    && visible.hasHiddenAssignment()) {
+                                throw router.access().denyTopicsOfGroup(caller, group);
+                            }
+                            return visible;
+                        });
+    }
+
     /// Deletes a group, which must have no members. A request that may have been applied is not
     /// sent again, because it would report the group as unknown, or delete its successor.
     public CompletableFuture<?> delete(String group, RequestContext caller) {

@@ -120,9 +120,14 @@ public final class AccessControl {
     /// @throws ApiException `ACL_DENIED` if not; it does not name the topic
     public void requireTopicsOfGroup(RequestContext caller, String group, Stream<String> topics) {
         if (!topics.allMatch(topic -> mayDescribeTopic(caller, topic))) {
-            var action = "DESCRIBE all topics of group " + MessageSanitizer.quote(group);
-            throw deny(caller, action, DeniedResource.TOPIC);
+            throw denyTopicsOfGroup(caller, group);
         }
+    }
+
+    /// Records that a topic of a group is hidden from the caller, and returns the error.
+    public ApiException denyTopicsOfGroup(RequestContext caller, String group) {
+        var action = "DESCRIBE all topics of group " + MessageSanitizer.quote(group);
+        return deny(caller, action, DeniedResource.TOPIC);
     }
 
     /// Returns the operations that the caller may perform on a resource, which need not exist.

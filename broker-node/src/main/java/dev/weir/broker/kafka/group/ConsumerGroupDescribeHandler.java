@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.group;
 
+import java.util.concurrent.CompletableFuture;
 import dev.weir.broker.group.GroupService;
 import dev.weir.broker.group.core.AssignmentStrategy;
 import dev.weir.broker.group.core.GroupSnapshot;
@@ -37,11 +38,17 @@ record ConsumerGroupDescribeHandler(GroupService groups)
         MultiGroupRequests.respond(
                 call,
                 request.groupIds(),
-                name ->
-                        groups.describeLocal(name, call.caller())
-                                .thenApply(group -> describe(group, request, call)),
+                name -> describe(name, request, call),
                 ConsumerGroupDescribeHandler::errorResult,
                 new ConsumerGroupDescribeResponseData()::setGroups);
+    }
+
+    private CompletableFuture<DescribedGroup> describe(
+            String name, ConsumerGroupDescribeRequestData request, KafkaCall call) {
+        return groups.describeAssignments(name, call.caller())
+                .thenApply(group -> describe(group, request, call))
+                .exceptionally(
+                        failure -> errorResult(name, GroupErrorMapper.ofGroupOrTopic(failure)));
     }
 
     private static DescribedGroup errorResult(String name, Errors error) {
@@ -56,10 +63,6 @@ record ConsumerGroupDescribeHandler(GroupService groups)
         var group = visible.group();
         if (!group.isConsumerProtocol()) {
             return errorResult(group.name(), Errors.GROUP_ID_NOT_FOUND);
-        }
-        if (visible.hasHiddenAssignment()) {
-            // As in Kafka (KAFKA-18813).
-            return errorResult(group.name(), Errors.TOPIC_AUTHORIZATION_FAILED);
         }
         int epoch =
                 group.members().stream()

@@ -120,11 +120,7 @@ record ConsumerGroupHeartbeatHandler(GroupService groups)
         if (GroupErrorMapper.hasReason(failure, ErrorReason.MEMBER_MOVED)) {
             return Errors.FENCED_INSTANCE_ID;
         }
-        if (Failures.unwrap(failure) instanceof ApiException rejection
-                && rejection.error().reason() == ErrorReason.ACL_DENIED) {
-            return KafkaErrors.of(rejection.error());
-        }
-        var error = GroupErrorMapper.of(failure);
+        var error = GroupErrorMapper.ofGroupOrTopic(failure);
         // The group has members that use another protocol.
         return error == Errors.NON_EMPTY_GROUP ? Errors.GROUP_ID_NOT_FOUND : error;
     }

@@ -37,6 +37,14 @@ final class GroupErrorMapper {
                 : Errors.UNKNOWN_SERVER_ERROR;
     }
 
+    /// Like [#of(Throwable)], for the APIs whose clients expect the code of a denied topic too.
+    static Errors ofGroupOrTopic(Throwable failure) {
+        return Failures.unwrap(failure) instanceof ApiException rejection
+                        && rejection.error().reason() == ErrorReason.ACL_DENIED
+                ? KafkaErrors.of(rejection.error())
+                : of(failure);
+    }
+
     static boolean hasReason(Throwable failure, ErrorReason reason) {
         return Failures.unwrap(failure) instanceof ApiException rejection
                 && rejection.error().reason() == reason;
