@@ -24,7 +24,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
 /// Writes record batches copied from another log and preserves their offsets. Used to migrate and
-/// restore whole topics.
+/// restore whole topics. It requires `WRITE` and `ALTER_CONFIGS` on the topic.
 ///
 /// A batch is accepted only if its base offset equals the partition's log end offset, so no batch
 /// is written twice. The writer does not retry and is unusable after a failure: look up the

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security;
 
+import dev.weir.broker.api.TestApiClient;
 import dev.weir.api.v1.ListAuditEventsRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -241,6 +242,25 @@ class AclEnforcementTest {
                                             .all()
                                             .get())
                     .hasCauseInstanceOf(ClusterAuthorizationException.class);
+        }
+    }
+
+    @Test
+    void keepingOffsetsRequiresPermissionToChangeTheRulesThatItBypasses() {
+        createApplication("copier");
+        try (var client = cluster.connect("copier")) {
+            assertThatThrownBy(() -> copyBatch(client, "copier"))
+                    .hasMessageContaining("not authorized to ALTER_CONFIGS topic");
+
+            cluster.createAcls("copier ALLOW ALTER_CONFIGS TOPIC copier");
+            copyBatch(client, "copier");
+        }
+    }
+
+    private static void copyBatch(WeirClient client, String topic) {
+        try (var writer = client.offsetPreservingWriter()) {
+            writer.send(new TopicPartition(topic, 0), TestApiClient.batch("a"));
+            writer.flush();
         }
     }
 

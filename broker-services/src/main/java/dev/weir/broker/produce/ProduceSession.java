@@ -49,7 +49,7 @@ public final class ProduceSession implements AutoCloseable {
     /// @param deadlineMs the monotonic deadline; without an acknowledgement by then, the outcome is
     ///   unknown
     /// @param keepsOffsets whether the batch already has its offsets; it is then rejected unless it
-    ///   fits at the end of the log
+    ///   fits at the end of the log and the caller has `ALTER_CONFIGS` on the topic
     public record Options(
             Acks acks, OptionalInt leaderEpoch, long deadlineMs, boolean keepsOffsets) {
 
@@ -88,6 +88,11 @@ public final class ProduceSession implements AutoCloseable {
             ProduceBatchListener listener) {
         TopicIdPartition id;
         try {
+            if (options.keepsOffsets) {
+                // Such a batch is exempt from the topic's rules for timestamps and keys.
+                var key = new RequestedTopic.ById(topic.topicId());
+                var _ = resolver.topic(key, caller, Operation.ALTER_CONFIGS);
+            }
             id = topic.partition(partition);
         } catch (ApiException e) {
             listener.onBytesReleased();

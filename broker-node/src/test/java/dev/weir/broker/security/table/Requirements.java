@@ -9,6 +9,8 @@ import java.util.stream.Stream;
 /// The permissions that each public gRPC method and each Kafka API needs. [AuthorizationTableTest]
 /// checks them against a cluster, and writes `docs/reference/permissions.md` from them.
 final class Requirements {
+    private static final String KEEP_OFFSETS =
+            "With `keep_offsets`, also `ALTER_CONFIGS` on the topic.";
     private static final String ANY_TOPIC =
             "Any one topic is enough, and it need not exist (KIP-679).";
     private static final String PATTERN = "A pattern matches only topics with `DESCRIBE`.";
@@ -44,8 +46,8 @@ final class Requirements {
     private static List<Requirement> grpcRecords() {
         return List.of(
                 grpc("ProduceService/Produce", "WRITE topic")
-                        .note("Checked for every request on the stream."),
-                grpc("ProduceService/Append", "WRITE topic"),
+                        .note("Checked for every request on the stream. " + KEEP_OFFSETS),
+                grpc("ProduceService/Append", "WRITE topic").note(KEEP_OFFSETS),
                 grpc("ProduceService/InitProducer", "IDEMPOTENT_WRITE cluster or WRITE topic")
                         .note(ANY_TOPIC),
                 grpc("FetchService/Fetch", "READ topic")
