@@ -360,7 +360,7 @@ final class ProduceCommand extends ClientCommand {
     }
 
     private String describePending(ProduceDeliveryTracker tracker) {
-        return "%d record(s) are not acknowledged yet: 'weir explain partition %s P' shows what they are waiting for"
+        return "%d record(s) are not acknowledged yet: 'weir explain partition %s P' shows what they are waiting for, and 'weir quota list' whether a quota applies"
                 .formatted(tracker.sent() - tracker.acknowledged(), topic);
     }
 
