@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import dev.weir.metadata.security.SecurityValidator;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.broker.security.Principal;
@@ -145,17 +146,14 @@ final class CertCommand extends Subcommand.Group {
 
         @Override
         List<Entry> run(ClusterDirectory directory) {
-            if (name.isBlank()
-                    || name.getBytes(UTF_8).length > MAX_NAME_BYTES
-                    || name.chars().anyMatch(Character::isISOControl)) {
+            if (name.getBytes(UTF_8).length > MAX_NAME_BYTES) {
                 throw new CommandFailedException(
-                        "the user name must have 1 to "
-                                + MAX_NAME_BYTES
-                                + " bytes and no control characters");
+                        "the user name must have at most " + MAX_NAME_BYTES + " bytes");
             }
-            if (name.equals("*") || name.equalsIgnoreCase(Principal.ANONYMOUS.name())) {
-                throw new CommandFailedException(
-                        "the user name '" + name + "' is reserved: choose another");
+            // No ACL could name such a user.
+            var violation = SecurityValidator.userName(name);
+            if (violation.isPresent()) {
+                throw new CommandFailedException(violation.get());
             }
             return List.of(
                     directory.issueUser(

@@ -102,6 +102,8 @@ class CertCommandTest {
         var profile = "users/%2E.%2FZo%C3%AB%2C+a%3Db";
         new TestCertificates().superUser(root.resolve("users/foreign"));
         var foreign = material("users/foreign");
+        Files.delete(
+                new TestCertificates().user(root.resolve("users/keyless"), "k").resolve("tls.key"));
         var oldUser = material(profile);
         var oldAuthority = material("ca").chain().getFirst();
 

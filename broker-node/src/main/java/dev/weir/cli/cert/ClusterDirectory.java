@@ -242,7 +242,10 @@ public final class ClusterDirectory {
             return List.of();
         }
         try (var profiles = Files.list(users)) {
-            return profiles.filter(Files::isDirectory).sorted().toList();
+            // A profile whose key was handed to its user must not prevent a renewal of the nodes.
+            return profiles.filter(each -> Files.exists(each.resolve(TlsMaterial.KEY_FILE)))
+                    .sorted()
+                    .toList();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
