@@ -232,6 +232,12 @@ class SecurityCommandsTest {
 
             assertThat(rows(run(target, "acl list"))).isEqualTo(rows(admin("acl list")));
             assertThat(rows(run(target, "quota list"))).isEqualTo(rows(admin("quota list")));
+
+            run(target, "acl deny * --operation all --topic payments").succeeded();
+            assertFails(
+                    run(target, "backup create " + directory.resolve("open")),
+                    0,
+                    "an ACL hides 'payments' from this client");
         }
     }
 }

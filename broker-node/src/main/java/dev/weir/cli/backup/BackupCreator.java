@@ -152,12 +152,12 @@ public final class BackupCreator {
     private @Nullable SecurityBackup readSecurity(boolean isSkipped) {
         var copier = new SecurityCopier(admin, retrier);
         var security = isSkipped ? null : copier.read();
-        copier.restrictedUser()
+        copier.restriction()
                 .ifPresent(
-                        user ->
+                        cause ->
                                 listener.onWarning(
-                                        "user %s is not a super user: the backup has only the topics and groups that it may describe"
-                                                .formatted(user)));
+                                        "%s: the backup has only the topics and groups that it may describe"
+                                                .formatted(cause)));
         return security;
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.backup;
 
+import dev.weir.metadata.security.Acl;
 import dev.weir.api.v1.AclBinding;
 import dev.weir.api.v1.AclBindingFilter;
 import dev.weir.api.v1.AclOperation;
@@ -58,11 +59,29 @@ final class SecurityCopier {
                                 .orElse(SecurityBackup.EMPTY));
     }
 
-    /// Returns the caller's name if ACLs may hide topics and groups from it.
-    Optional<String> restrictedUser() {
-        return retrier.call("identify the user", () -> unlessOutdated(admin::whoAmI))
-                .filter(identity -> identity.getAuthenticated() && !identity.getSuperUser())
-                .map(WhoAmIResponse::getName);
+    /// Returns the reason why ACLs may hide topics and groups from the caller, if there is one.
+    Optional<String> restriction() {
+        var identity = retrier.call("identify the user", () -> unlessOutdated(admin::whoAmI));
+        if (identity.isEmpty() || identity.get().getSuperUser()) {
+            return Optional.empty();
+        }
+        if (identity.get().getAuthenticated()) {
+            return Optional.of("user " + identity.get().getName() + " is not a super user");
+        }
+        return retrier.call("read the ACLs", admin::listAcls).stream()
+                .filter(SecurityCopier::hidesFromEveryone)
+                .findFirst()
+                .map(acl -> "an ACL hides '" + acl.getResourceName() + "' from this client");
+    }
+
+    /// Only such ACLs restrict a caller without credentials at an open listener.
+    private static boolean hidesFromEveryone(AclBinding acl) {
+        return acl.getPermission() == AclPermission.ACL_PERMISSION_DENY
+                && acl.getPrincipal().equals(Acl.ANY_USER)
+                && (acl.getResourceType() == AclResourceType.ACL_RESOURCE_TYPE_TOPIC
+                        || acl.getResourceType() == AclResourceType.ACL_RESOURCE_TYPE_GROUP)
+                && (acl.getOperation() == AclOperation.ACL_OPERATION_ALL
+                        || acl.getOperation() == AclOperation.ACL_OPERATION_DESCRIBE);
     }
 
     /// Checks the caller's permissions and the cluster's feature level for [#write], with requests
