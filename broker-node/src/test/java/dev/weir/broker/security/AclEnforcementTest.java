@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security;
 
+import org.apache.kafka.common.config.ConfigResource;
 import dev.weir.broker.api.TestApiClient;
 import dev.weir.api.v1.ListAuditEventsRequest;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -262,6 +263,16 @@ class AclEnforcementTest {
             writer.send(new TopicPartition(topic, 0), TestApiClient.batch("a"));
             writer.flush();
         }
+    }
+
+    @Test
+    void brokerConfigurationShowsKafkaToolsThatTheClusterIsSecure() throws Exception {
+        var broker = new ConfigResource(ConfigResource.Type.BROKER, "1");
+
+        var config = cluster.admin.describeConfigs(List.of(broker)).all().get().get(broker);
+
+        assertThat(config.get("authorizer.class.name").value()).endsWith(".StandardAuthorizer");
+        assertThat(config.get("listeners").value()).startsWith("SASL_SSL://127.0.0.1:");
     }
 
     @Test

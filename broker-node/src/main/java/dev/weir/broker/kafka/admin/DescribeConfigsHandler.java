@@ -114,17 +114,7 @@ record DescribeConfigsHandler(KafkaClusterView node)
         var entries = new ArrayList<DescribeConfigsResourceResult>();
         var byName = byName(values);
         for (var mapping : KafkaBrokerConfigs.all()) {
-            var value = byName.get(mapping.key());
-            if (value == null) {
-                value =
-                        new EffectiveConfigValue(
-                                "",
-                                mapping.fixedValue(),
-                                Source.DEFAULT,
-                                mapping.fixedValue(),
-                                "",
-                                false);
-            }
+            var value = mapping.valueIn(byName);
             var entry = entry(mapping.name(), mapping.type(), value, mapping.name());
             if (!mapping.key().isEmpty() && !mapping.isDynamic() && value.value().isEmpty()) {
                 // An optional key that is not set, such as broker.rack, is null in Kafka.

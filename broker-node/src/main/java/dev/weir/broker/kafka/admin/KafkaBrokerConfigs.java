@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
+import dev.weir.broker.admin.EffectiveConfigValue;
+import java.util.Map;
+import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.metadata.config.ConfigResolver.Source;
+import java.util.function.UnaryOperator;
 import static dev.weir.broker.kafka.admin.KafkaConfigType.BOOLEAN;
 import static dev.weir.broker.kafka.admin.KafkaConfigType.INT;
 import static dev.weir.broker.kafka.admin.KafkaConfigType.LIST;
@@ -27,15 +32,54 @@ final class KafkaBrokerConfigs {
         boolean isDynamic() {
             return ConfigKeys.key(key).isPresent();
         }
+
+        /// Returns the value as Kafka would report it.
+        ///
+        /// @param values the broker's configuration, by Weir's key
+        EffectiveConfigValue valueIn(Map<String, EffectiveConfigValue> values) {
+            var tlsDir = values.get(BrokerConfigKey.TLS_DIR.name());
+            boolean hasTls = tlsDir != null && !tlsDir.value().isEmpty();
+            if (name.equals(AUTHORIZER) && hasTls) {
+                return new EffectiveConfigValue("", STANDARD_AUTHORIZER, Source.FILE, "", "", false);
+            }
+            var value = values.get(key);
+            if (value == null) {
+                return new EffectiveConfigValue(
+                        "", fixedValue, Source.DEFAULT, fixedValue, "", false);
+            }
+            return name.equals(LISTENERS) || name.equals(ADVERTISED_LISTENERS)
+                    ? asListener(value, hasTls ? "SASL_SSL" : "PLAINTEXT")
+                    : value;
+        }
+
+        private static EffectiveConfigValue asListener(
+                EffectiveConfigValue address, String protocol) {
+            UnaryOperator<String> format = text -> text.isEmpty() ? "" : protocol + "://" + text;
+            return new EffectiveConfigValue(
+                    address.name(),
+                    format.apply(address.value()),
+                    address.source(),
+                    format.apply(address.defaultValue()),
+                    address.description(),
+                    false);
+        }
     }
+
+    private static final String LISTENERS = "listeners";
+    private static final String ADVERTISED_LISTENERS = "advertised.listeners";
+    private static final String AUTHORIZER = "authorizer.class.name";
+
+    /// Tools know this name, and Weir follows the rules of that authorizer.
+    private static final String STANDARD_AUTHORIZER =
+            "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
     private static final List<Mapping> ALL =
             List.of(
                     same("node.id", INT),
                     of("broker.id", INT, "node.id"),
                     same("broker.rack", STRING),
-                    of("listeners", LIST, "listen.address"),
-                    of("advertised.listeners", LIST, "advertised.address"),
+                    of(LISTENERS, LIST, "listen.address"),
+                    of(ADVERTISED_LISTENERS, LIST, "advertised.address"),
                     of("log.dir", STRING, "data.dir"),
                     of("log.dirs", LIST, "data.dir"),
                     same("max.connections", INT),
@@ -46,7 +90,7 @@ final class KafkaBrokerConfigs {
                     fixed("unclean.leader.election.enable", BOOLEAN, "false"),
                     fixed("compression.type", STRING, "producer"),
                     fixed("process.roles", LIST, "broker,controller"),
-                    fixed("authorizer.class.name", STRING, ""),
+                    fixed(AUTHORIZER, STRING, ""),
                     of("log.message.timestamp.type", STRING, "message.timestamp.type"),
                     fixed("log.cleaner.enable", BOOLEAN, "true"),
                     same("min.insync.replicas", INT),
