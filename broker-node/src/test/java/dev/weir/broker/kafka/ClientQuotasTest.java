@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import dev.weir.client.ConsumerConfig;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -302,6 +303,61 @@ class ClientQuotasTest {
                             count += reader.poll(Duration.ofSeconds(1)).size();
                         }
                     });
+        }
+    }
+
+    @Test
+    void kafkaMemberKeepsItsPartitionWhileThrottledBeyondItsSessionTimeout() throws Exception {
+        set(ANONYMOUS, FETCH, 1);
+        var config =
+                Map.<String, Object>of(
+                        "bootstrap.servers", address(2),
+                        "group.id", "throttled",
+                        "auto.offset.reset", "earliest",
+                        "session.timeout.ms", 1_500,
+                        "heartbeat.interval.ms", 100);
+        try (var consumer =
+                new KafkaConsumer<>(
+                        config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+            consumer.subscribe(List.of(FILLED));
+            poll(consumer, 1);
+            var membership = consumer.groupMetadata();
+
+            assertThat(consumer.poll(Duration.ofMillis(2_500)).count()).isZero();
+
+            consumer.commitSync();
+            assertThat(consumer.groupMetadata()).isEqualTo(membership);
+        }
+    }
+
+    /// The streams of the client share a connection, on which the node reads no produce request.
+    @Test
+    void javaMemberJoinsAndCommitsWhileItsOtherStreamsAreThrottled() throws Exception {
+        var topic = newTopic();
+        set(ANONYMOUS, FETCH, 1);
+        set(ANONYMOUS, PRODUCE, 1);
+        var config =
+                ConsumerConfig.builder("throttled-java")
+                        .topics(FILLED)
+                        .autoOffsetReset(StartPosition.EARLIEST)
+                        .build();
+        try (var client = client(2);
+                var producer = client.producer(ProducerConfig.DEFAULT)) {
+            var record = ProducerRecord.ofUtf8(topic, "x".repeat(500_000));
+            producer.send(record).join();
+            var waiting = Stream.generate(() -> producer.send(record)).limit(8).toList();
+            try (var consumer = client.consumer(config)) {
+                while (consumer.poll(Duration.ofMillis(100)).isEmpty()) {
+                    assertThat(waiting.getLast()).isNotDone();
+                }
+
+                consumer.commitSync();
+
+                assertThat(consumer.assignment()).hasSize(1);
+                assertThat(waiting.getLast()).isNotDone();
+            } finally {
+                set(ANONYMOUS, PRODUCE, null);
+            }
         }
     }
 
