@@ -20,6 +20,9 @@ import java.util.List;
 ///
 /// There is no step to two replicas, because `min.insync.replicas` would then be 2, and the failure
 /// of either node would stop all consumer groups.
+///
+/// The audit topic also loses replicas when the cluster shrinks. Every secure cluster has it, and
+/// it cannot be deleted, so it would otherwise prevent the decommission.
 final class InternalTopicReplication {
 
     private InternalTopicReplication() {}
@@ -29,9 +32,12 @@ final class InternalTopicReplication {
     static List<MetadataRecord> nextBatch(DecisionContext context) {
         var image = context.image();
         var active = context.usableBrokers().stream().filter(DecisionContext::isActive).toList();
-        if (image.featureLevel() < FeatureLevelSet.REASSIGNMENT_LEVEL
-                || active.size() < INTERNAL_REPLICATION_FACTOR) {
+        if (image.featureLevel() < FeatureLevelSet.REASSIGNMENT_LEVEL) {
             return List.of();
+        }
+        var shrunk = shrinkAuditTopic(image);
+        if (!shrunk.isEmpty() || active.size() < INTERNAL_REPLICATION_FACTOR) {
+            return shrunk;
         }
         return image.topics().all().stream()
                 .filter(topic -> TopicNameValidator.isInternal(topic.name()))
@@ -42,6 +48,33 @@ final class InternalTopicReplication {
                 .findFirst()
                 .map(topic -> addReplicas(topic, active, image))
                 .orElse(List.of());
+    }
+
+    /// Removes one replica from a leaving node if no other node could take it.
+    private static List<MetadataRecord> shrinkAuditTopic(ClusterImage image) {
+        var topic = image.topics().topic(TopicNameValidator.AUDIT_TOPIC).orElse(null);
+        if (topic == null) {
+            return List.of();
+        }
+        var state = topic.partitions().getFirst();
+        var target = new ArrayList<>(state.finalReplicas());
+        var leaving =
+                target.stream()
+                        .filter(node -> image.brokers().membership(node).isLeaving())
+                        .findFirst();
+        if (leaving.isEmpty()
+                || target.size() <= Math.max(1, image.brokers().assignable().size())) {
+            return List.of();
+        }
+        target.remove(leaving.get());
+        return List.of(reassign(topic, 0, target));
+    }
+
+    private static MetadataRecord reassign(TopicImage topic, int partition, List<Integer> target) {
+        var state = topic.partitions().get(partition);
+        var next = state.toBuilder().targetReplicas(target).build();
+        return new ReplicasChanged(
+                topic.topicId(), partition, PartitionTransitions.asSingleChange(state, next));
     }
 
     private static boolean hasTooFewReplicas(PartitionState state) {
@@ -59,16 +92,8 @@ final class InternalTopicReplication {
                         state.finalReplicas().stream()
                                 .flatMap(node -> image.brokers().broker(node).stream())
                                 .toList();
-                var next =
-                        state.toBuilder()
-                                .targetReplicas(
-                                        placer.extend(existing, INTERNAL_REPLICATION_FACTOR))
-                                .build();
-                records.add(
-                        new ReplicasChanged(
-                                topic.topicId(),
-                                partition,
-                                PartitionTransitions.asSingleChange(state, next)));
+                var target = placer.extend(existing, INTERNAL_REPLICATION_FACTOR);
+                records.add(reassign(topic, partition, target));
             }
         }
         return records;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.ControllerCommand.ChangeMembership;
 import dev.weir.metadata.image.BrokersImage;
@@ -76,7 +77,8 @@ final class MembershipDecider {
         for (var topic : image.topics().all()) {
             for (var state : topic.partitions()) {
                 int needed = state.finalReplicas().size();
-                if (needed > remaining) {
+                // InternalTopicReplication lowers the audit topic's replication factor.
+                if (needed > remaining && !topic.name().equals(TopicNameValidator.AUDIT_TOPIC)) {
                     return ControllerDecision.reject(
                             Code.INVALID_REPLICATION_FACTOR,
                             "cannot decommission node %d: the %d replicas of topic '%s' need %d nodes, but %d would remain; add a node first"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.metadata.common.TopicNameValidator;
 import static dev.weir.metadata.controller.core.ControllerFixtures.TOPIC;
 import static dev.weir.metadata.controller.core.ControllerFixtures.createTopic;
 import static dev.weir.metadata.controller.core.ControllerFixtures.directory;
@@ -52,6 +53,31 @@ class BrokerMembershipTest {
                                 Code.INVALID_REPLICATION_FACTOR,
                                 "cannot decommission node 3: the 3 replicas of topic 'orders' need"
                                         + " 3 nodes, but 2 would remain; add a node first"));
+    }
+
+    @Test
+    void auditTopicShrinksWithTheClusterAndGrowsAgain() {
+        var audit = TopicNameValidator.AUDIT_TOPIC;
+        var log = ControllerHarness.withBrokers(3);
+        run(
+                log,
+                new ControllerCommand.CreateTopic(
+                        new UUID(7, 7),
+                        audit,
+                        OptionalInt.of(1),
+                        OptionalInt.of(3),
+                        new TreeMap<>(),
+                        false,
+                        true));
+
+        assertThat(change(log, 3, MembershipChange.START_DECOMMISSION)).isEmpty();
+        assertThat(partitions(log, audit).getFirst().finalReplicas()).containsOnly(1, 2);
+        assertThat(change(log, 2, MembershipChange.START_DECOMMISSION)).isEmpty();
+        assertThat(partitions(log, audit).getFirst().finalReplicas()).containsOnly(1);
+
+        change(log, 2, MembershipChange.CANCEL_DECOMMISSION);
+        change(log, 3, MembershipChange.CANCEL_DECOMMISSION);
+        assertThat(partitions(log, audit).getFirst().finalReplicas()).containsOnly(1, 2, 3);
     }
 
     @Test
