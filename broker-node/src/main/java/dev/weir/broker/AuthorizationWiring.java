@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import java.util.concurrent.atomic.LongAdder;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.Listener;
@@ -12,10 +11,10 @@ import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.AclAuthorizer;
 import dev.weir.broker.security.AuditLog;
 import dev.weir.broker.security.Authorizer;
-
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 
+import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 
 /// Creates the [AccessControl] of a node.

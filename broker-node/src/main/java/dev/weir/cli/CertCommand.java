@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
-import dev.weir.metadata.security.SecurityValidator;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.broker.security.Principal;
 import dev.weir.cli.cert.ClusterDirectory;
 import dev.weir.cli.cert.ClusterDirectory.Entry;
+import dev.weir.metadata.security.SecurityValidator;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;

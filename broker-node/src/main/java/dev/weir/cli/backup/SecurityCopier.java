@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.backup;
 
-import dev.weir.metadata.security.Acl;
 import dev.weir.api.v1.AclBinding;
 import dev.weir.api.v1.AclBindingFilter;
 import dev.weir.api.v1.AclOperation;
@@ -11,11 +10,11 @@ import dev.weir.api.v1.AclResourceType;
 import dev.weir.api.v1.EntityQuotas;
 import dev.weir.api.v1.QuotaAlteration;
 import dev.weir.api.v1.QuotaEntity;
-import dev.weir.api.v1.WhoAmIResponse;
 import dev.weir.cli.backup.core.SecurityBackup;
 import dev.weir.client.Admin;
 import dev.weir.client.ClientException;
 import dev.weir.client.SecurityAdmin;
+import dev.weir.metadata.security.Acl;
 
 import java.util.Comparator;
 import java.util.List;

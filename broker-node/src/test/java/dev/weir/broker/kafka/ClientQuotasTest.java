@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import dev.weir.client.ConsumerConfig;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -19,6 +18,7 @@ import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.fetch.RecordSearchFilter;
 import dev.weir.broker.resend.RecordResender;
 import dev.weir.client.ConnectionConfig;
+import dev.weir.client.ConsumerConfig;
 import dev.weir.client.LeaderRouting;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
@@ -311,11 +311,16 @@ class ClientQuotasTest {
         set(ANONYMOUS, FETCH, 1);
         var config =
                 Map.<String, Object>of(
-                        "bootstrap.servers", address(2),
-                        "group.id", "throttled",
-                        "auto.offset.reset", "earliest",
-                        "session.timeout.ms", 1_500,
-                        "heartbeat.interval.ms", 100);
+                        "bootstrap.servers",
+                        address(2),
+                        "group.id",
+                        "throttled",
+                        "auto.offset.reset",
+                        "earliest",
+                        "session.timeout.ms",
+                        1_500,
+                        "heartbeat.interval.ms",
+                        100);
         try (var consumer =
                 new KafkaConsumer<>(
                         config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {

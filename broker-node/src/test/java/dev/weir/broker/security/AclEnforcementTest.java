@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security;
 
-import org.apache.kafka.common.config.ConfigResource;
-import dev.weir.broker.api.TestApiClient;
-import dev.weir.api.v1.ListAuditEventsRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.api.v1.ConsumeRequest;
 import dev.weir.api.v1.GroupServiceGrpc;
+import dev.weir.api.v1.ListAuditEventsRequest;
 import dev.weir.api.v1.TopicImage;
 import dev.weir.api.v1.WatchMetadataResponse;
+import dev.weir.broker.api.TestApiClient;
 import dev.weir.cli.CliRunResult;
 import dev.weir.client.ConfigValue;
 import dev.weir.client.ConsumerConfig;
@@ -29,6 +28,7 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.kafka.common.errors.GroupAuthorizationException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;

@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.admin.EffectiveConfigValue;
-import java.util.Map;
-import dev.weir.broker.config.BrokerConfigKey;
-import dev.weir.metadata.config.ConfigResolver.Source;
-import java.util.function.UnaryOperator;
 import static dev.weir.broker.kafka.admin.KafkaConfigType.BOOLEAN;
 import static dev.weir.broker.kafka.admin.KafkaConfigType.INT;
 import static dev.weir.broker.kafka.admin.KafkaConfigType.LIST;
 import static dev.weir.broker.kafka.admin.KafkaConfigType.LONG;
 import static dev.weir.broker.kafka.admin.KafkaConfigType.STRING;
 
+import dev.weir.broker.admin.EffectiveConfigValue;
+import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.metadata.config.ConfigResolver.Source;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /// Maps Kafka's broker configuration names to Weir's keys or to fixed values. Stateless.
 final class KafkaBrokerConfigs {
@@ -40,7 +40,8 @@ final class KafkaBrokerConfigs {
             var tlsDir = values.get(BrokerConfigKey.TLS_DIR.name());
             boolean hasTls = tlsDir != null && !tlsDir.value().isEmpty();
             if (name.equals(AUTHORIZER) && hasTls) {
-                return new EffectiveConfigValue("", STANDARD_AUTHORIZER, Source.FILE, "", "", false);
+                return new EffectiveConfigValue(
+                        "", STANDARD_AUTHORIZER, Source.FILE, "", "", false);
             }
             var value = values.get(key);
             if (value == null) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.group;
 
-import java.util.concurrent.CompletableFuture;
 import dev.weir.broker.group.GroupService;
 import dev.weir.broker.group.core.AssignmentStrategy;
 import dev.weir.broker.group.core.GroupSnapshot;
@@ -25,6 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 
 /// Handles `ConsumerGroupDescribe`: describes groups that use the consumer protocol (KIP-848), in
 /// which the coordinator assigns partitions.

@@ -66,7 +66,7 @@ final class InternalTopicReplication {
                 || target.size() <= Math.max(1, image.brokers().assignable().size())) {
             return List.of();
         }
-        target.remove(leaving.get());
+        target.removeIf(leaving.get()::equals);
         return List.of(reassign(topic, 0, target));
     }
 

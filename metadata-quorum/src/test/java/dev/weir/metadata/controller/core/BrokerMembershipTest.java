@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.metadata.common.TopicNameValidator;
 import static dev.weir.metadata.controller.core.ControllerFixtures.TOPIC;
 import static dev.weir.metadata.controller.core.ControllerFixtures.createTopic;
 import static dev.weir.metadata.controller.core.ControllerFixtures.directory;
@@ -10,6 +9,7 @@ import static dev.weir.metadata.controller.core.ControllerFixtures.register;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.ControllerCommand.MembershipChange;
 import dev.weir.metadata.record.BrokerMembership;
