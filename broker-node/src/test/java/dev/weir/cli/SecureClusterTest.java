@@ -85,13 +85,16 @@ class SecureClusterTest {
             cluster.run("cluster voters 2,3,4").succeeded();
             int controller = controller();
 
+            cluster.run("acl grant failover --read before").succeeded();
             cluster.stop(controller);
+            cluster.run("acl grant failover --read during").succeeded();
             writes.awaitProgress();
             cluster.run("topic create during-failover --replication-factor 2").succeeded();
             cluster.start(controller);
             cluster.awaitReady();
             cluster.run("cluster voters 1,2,3").succeeded();
 
+            assertThat(cluster.run("acl list failover").succeeded()).contains("before", "during");
             writes.awaitProgress();
             writes.assertStoredOnce(cluster.asAdmin());
         }
