@@ -138,6 +138,59 @@ class AclAuthorizerTest {
     }
 
     @Test
+    void aclAppliesOnlyToItsUserAndHost() {
+        acls =
+                TestAcls.acls(
+                        "alic ALLOW ALL TOPIC *",
+                        "alice2 ALLOW ALL TOPIC *",
+                        "alice ALLOW ALL TOPIC elsewhere 10.0.0.2",
+                        "alice ALLOW DESCRIBE TOPIC here 10.0.0.1",
+                        "alice DENY DESCRIBE TOPIC here 10.0.0.2");
+
+        assertThat(onTopic("elsewhere")).isEmpty();
+        assertThat(onTopic("here")).containsExactly(DESCRIBE);
+    }
+
+    @Test
+    void aclForOneOperationAllowsNoOtherExceptDescribing() {
+        for (var operation : Operation.values()) {
+            acls = TestAcls.acls("alice ALLOW " + operation + " TOPIC t");
+
+            assertThat(Operation.values())
+                    .filteredOn(each -> access.allows(ALICE, each, new Resource.Topic("t")))
+                    .contains(operation)
+                    .isSubsetOf(
+                            operation, operation == ALTER_CONFIGS ? DESCRIBE_CONFIGS : DESCRIBE);
+        }
+    }
+
+    @Test
+    void listenersRunAfterEverySnapshot() {
+        var runs = new AtomicLong();
+        var _ = authorizer.addListener(runs::incrementAndGet);
+
+        authorizer.onSnapshot(ClusterImage.EMPTY);
+        authorizer.onSnapshot(ClusterImage.EMPTY);
+
+        assertThat(runs).hasValue(2);
+    }
+
+    @Test
+    void onlyNodesMayChangeTheRecordsOfTheAuditTopic() {
+        var id = new UUID(1, 2);
+        var image = ClusterImage.EMPTY.with(List.of(new TopicCreated(id, "__weir_audit")));
+        var key = new RequestedTopic.ById(id);
+        var admin = caller(new Principal.SuperUser("admin"), "10.0.0.1");
+
+        for (var operation : List.of(WRITE, Operation.DELETE)) {
+            assertThatThrownBy(() -> access.resolveTopic(image, key, admin, operation))
+                    .hasMessageContaining("internal");
+            assertThat(access.findTopic(image, key, admin, operation)).isEmpty();
+        }
+        assertThat(access.findTopic(image, key, RequestContext.ofNode(1), WRITE)).isPresent();
+    }
+
+    @Test
     void aclForTopicsDoesNotCoverGroupsOfTheSameName() {
         acls = TestAcls.acls("alice ALLOW READ TOPIC pay*");
 
@@ -153,6 +206,7 @@ class AclAuthorizerTest {
                 .isFalse();
         assertThat(mayWriteAnyTopic("alice ALLOW WRITE TOPIC new 10.0.0.2")).isFalse();
         assertThat(mayWriteAnyTopic("alice ALLOW READ TOPIC *")).isFalse();
+        assertThat(mayWriteAnyTopic("alice ALLOW ALL GROUP *")).isFalse();
     }
 
     @Test

@@ -324,7 +324,11 @@ class AclEnforcementTest {
                 var consumer = client.consumer(consumerConfig(name).topics(name).build())) {
             await(() -> consumer.poll(POLL).isEmpty() && !consumer.assignment().isEmpty());
 
-            cluster.deleteAcls(name + " ALLOW READ " + type + " " + name);
+            if (type.equals("GROUP")) {
+                cluster.deleteAcls(name + " ALLOW READ GROUP " + name);
+            } else {
+                cluster.createAcls(name + " DENY READ TOPIC " + name);
+            }
 
             assertThatThrownBy(() -> await(() -> !consumer.poll(POLL).isEmpty()))
                     .hasMessageContaining("not authorized to READ " + noun);
