@@ -82,7 +82,7 @@ final class QuotaCommand extends Subcommand.Group {
             if (entity.getUserName().equals("*") || entity.getClientId().equals("*")) {
                 throw options.invalid(
                         "'*' is not a wildcard in a quota; use --default-user or"
-                            + " --default-client-id");
+                                + " --default-client-id");
             }
             var change = QuotaAlteration.newBuilder().setEntity(entity);
             if (producerRate != null) {

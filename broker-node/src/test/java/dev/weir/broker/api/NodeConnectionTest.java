@@ -81,8 +81,7 @@ class NodeConnectionTest {
                                 loops,
                                 List.of(),
                                 new NodeReadiness(),
-                                new NodeMetrics(),
-                                null)) {
+                                new NodeMetrics())) {
             var channel =
                     Grpc.newChannelBuilder(
                                     "127.0.0.1:" + server.port(),

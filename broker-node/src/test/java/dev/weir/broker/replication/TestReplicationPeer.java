@@ -91,8 +91,7 @@ final class TestReplicationPeer implements ReplicaInbox, ReplicationLinkMeters, 
                             loops,
                             List.of(transport.service()),
                             new NodeReadiness(),
-                            metrics,
-                            null);
+                            metrics);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -365,7 +365,8 @@ class ForwardedMessagesTest {
                         Map.entry(Subscribe.getDescriptor(), 9),
                         Map.entry(FetchResponse.getDescriptor(), 9),
                         Map.entry(ProduceRequest.getDescriptor(), 9),
-                        Map.entry(ProduceResponse.getDescriptor(), 5),
+                        // Only the node that the client contacts sets throttle_time_ms.
+                        Map.entry(ProduceResponse.getDescriptor(), 6),
                         Map.entry(DescribeQuorumResponse.getDescriptor(), 7),
                         Map.entry(QuorumVoter.getDescriptor(), 5),
                         Map.entry(DescribeReplicasRequest.getDescriptor(), 1),
