@@ -65,9 +65,9 @@
     <weir.commit>unknown</weir.commit>
     <!-- Allows -am with -Dtest, although the upstream modules have no matching test. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
-    <!-- JUnit tags. Tests tagged "long" run only in the profile "long". -->
+    <!-- JUnit tags. Tests tagged "long" or "manual" run only in the profile of that name. -->
     <weir.test.groups/>
-    <weir.test.excludedGroups>long</weir.test.excludedGroups>
+    <weir.test.excludedGroups>long,manual</weir.test.excludedGroups>
     <weir.sources.phase>verify</weir.sources.phase>
     <weir.sources.mode>check</weir.sources.mode>
     <argLine/>
@@ -685,6 +685,15 @@
       <id>long</id>
       <properties>
         <weir.test.groups>long</weir.test.groups>
+        <weir.test.excludedGroups>manual</weir.test.excludedGroups>
+        <weir.sources.phase>none</weir.sources.phase>
+      </properties>
+    </profile>
+    <profile>
+      <!-- ./mvnw verify -Pmanual   runs only the tests that need kcat or an otherwise idle machine. -->
+      <id>manual</id>
+      <properties>
+        <weir.test.groups>manual</weir.test.groups>
         <weir.test.excludedGroups/>
         <weir.sources.phase>none</weir.sources.phase>
       </properties>

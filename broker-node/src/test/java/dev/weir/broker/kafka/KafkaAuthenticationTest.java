@@ -5,7 +5,6 @@ import static dev.weir.broker.AuthenticationFixture.PASSWORD;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.weir.broker.AuthenticationFixture;
 import dev.weir.broker.net.ContextHeader;
@@ -63,7 +62,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 import javax.security.auth.callback.Callback;
 import javax.security.auth.login.AppConfigurationEntry;
@@ -115,6 +113,7 @@ class KafkaAuthenticationTest {
         assertThat(node.takeUsers()).containsExactly(SPECIAL_NAME);
     }
 
+    @Tag("manual")
     @ParameterizedTest
     @ValueSource(strings = {"SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"})
     void kcatLogsInWithSpecialCharacters(String mechanism) throws Exception {
@@ -208,6 +207,7 @@ class KafkaAuthenticationTest {
         assertThat(node.takeUsers()).isEmpty();
     }
 
+    @Tag("manual")
     @Test
     void kcatWithoutCredentialsReportsAnAuthorizationError() throws Exception {
         var record = Files.writeString(directory.resolve("record"), "a");
@@ -500,12 +500,8 @@ class KafkaAuthenticationTest {
         return config;
     }
 
-    /// Runs kcat until it exits, and returns its output. Skips the test if kcat is not installed.
+    /// Runs kcat until it exits, and returns its output.
     private static String kcat(String settings, String... arguments) throws Exception {
-        assumeTrue(
-                Stream.of(System.getenv("PATH").split(":"))
-                        .anyMatch(each -> Files.isExecutable(Path.of(each, "kcat"))),
-                "kcat is installed");
         var file =
                 Files.writeString(
                         directory.resolve("kcat.conf"),

@@ -9,8 +9,8 @@ import dev.weir.kafka.KafkaApi;
 
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
@@ -22,8 +22,8 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 
 /// Measures a `Metadata` request for all topics over TLS, with 7,000 ACLs and 500 topics. It needs
-/// a quiet machine, so it runs only with `-Dacl.latency=true`. `AclAuthorizerTest` bounds the work.
-@EnabledIfSystemProperty(named = "acl.latency", matches = "true")
+/// a quiet machine, so it runs only in the profile `manual`. `AclAuthorizerTest` bounds the work.
+@Tag("manual")
 class AclMetadataLatencyTest {
     private static final int TOPICS = 500;
     private static final int ACLS = 7_000;
