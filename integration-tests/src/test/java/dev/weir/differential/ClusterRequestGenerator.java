@@ -22,6 +22,7 @@ final class ClusterRequestGenerator {
         for (int i = 0; i < 30; i++) {
             choices.<Runnable>oneOf(
                             this::apiVersions,
+                            this::saslWithoutAuthentication,
                             this::describeCluster,
                             this::describeQuorum,
                             this::findCoordinator,
@@ -41,6 +42,12 @@ final class ClusterRequestGenerator {
                 object(
                         "client_software_name", choices.usually("test", "", "a b", "-a"),
                         "client_software_version", choices.usually("1.0", "", "1.0+x")));
+    }
+
+    private void saslWithoutAuthentication() {
+        sequence.exchange(
+                ApiKeys.SASL_HANDSHAKE, object("mechanism", choices.usually("PLAIN", "")));
+        sequence.exchange(ApiKeys.SASL_AUTHENTICATE, object());
     }
 
     private void describeCluster() {

@@ -137,7 +137,7 @@ class StartupIT {
 
         var line = CliRunner.run("server", "--config", config.toString()).assertFailedWithOneLine();
 
-        assertThat(line).contains("insecure.listeners=true");
+        assertThat(line).contains("weir cluster init", "add client to insecure.listeners");
     }
 
     @Test
