@@ -32,10 +32,11 @@ public final class AclAuthorizer implements Authorizer, ImageListener {
     private final Supplier<? extends NavigableSet<Acl>> acls;
     private final Predicate<Principal> isAllowedByDefault;
     private final Executor executor;
+    private final AclDecisionCache cache = new AclDecisionCache();
     private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean isScheduled = new AtomicBoolean();
 
-    /// @param acls supplies the latest ACLs
+    /// @param acls supplies the latest ACLs, as a set that is never modified afterwards
     /// @param isAllowedByDefault selects the principals that need no ACL
     /// @param executor runs the listeners
     public AclAuthorizer(
@@ -68,7 +69,7 @@ public final class AclAuthorizer implements Authorizer, ImageListener {
                     || acls.get().isEmpty()
                     || !evaluator(caller).denies(operation, type, name);
         }
-        return !isAnonymous(caller) && evaluator(caller).allows(operation, type, name);
+        return !isAnonymous(caller) && cache.allows(evaluator(caller), operation, type, name);
     }
 
     @Override

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.security;
+
+import dev.weir.broker.security.core.AclEvaluator;
+import dev.weir.metadata.security.Acl;
+import dev.weir.metadata.security.AclOperation;
+import dev.weir.metadata.security.AclResourceType;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// Remembers the decisions of [AclEvaluator], because clients repeat the same requests. Any change
+/// of the ACLs discards them, and so does reaching [#MAX_ENTRIES]. Thread-safe; never blocks.
+final class AclDecisionCache {
+    /// Limits the cache to a few megabytes.
+    private static final int MAX_ENTRIES = 16_384;
+
+    /// Decisions about longer resource names are not remembered.
+    private static final int MAX_NAME_LENGTH = 255;
+
+    private record Request(
+            String user, String host, AclOperation operation, AclResourceType type, String name)
+            implements Comparable<Request> {
+        /// Keeps lookups logarithmic if a client chooses names with the same hash code.
+        @Override
+        public int compareTo(Request other) {
+            return name.compareTo(other.name);
+        }
+    }
+
+    private record Decisions(NavigableSet<Acl> acls, Map<Request, Boolean> byRequest) {}
+
+    private volatile @Nullable Decisions current;
+
+    /// Returns [AclEvaluator#allows].
+    @SuppressWarnings("ReferenceEquality") // An unchanged set keeps its identity.
+    boolean allows(
+            AclEvaluator evaluator, AclOperation operation, AclResourceType type, String name) {
+        var decisions = current;
+        if (decisions == null
+                || decisions.acls() != evaluator.acls()
+                || decisions.byRequest().size() >= MAX_ENTRIES) {
+            decisions = new Decisions(evaluator.acls(), new ConcurrentHashMap<>());
+            current = decisions;
+        }
+        var request = new Request(evaluator.user(), evaluator.host(), operation, type, name);
+        var known = decisions.byRequest().get(request);
+        if (known != null) {
+            return known;
+        }
+        boolean isAllowed = evaluator.allows(operation, type, name);
+        if (name.length() <= MAX_NAME_LENGTH) {
+            decisions.byRequest().put(request, isAllowed);
+        }
+        return isAllowed;
+    }
+}
