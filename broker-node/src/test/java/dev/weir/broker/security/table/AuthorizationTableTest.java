@@ -219,15 +219,17 @@ class AuthorizationTableTest {
 
     @Test
     void omittingEntriesFromAListIsNotADenial() {
-        long before = denials();
-
+        cluster.joinActiveGroup();
         for (var row : rows) {
             if (row.is(Trait.LISTS_TOPICS)) {
+                long before = denials();
                 var _ = USERS.get(3).send(row, open(cluster.newGroup()));
+
+                // As in Kafka, this API fails instead of omitting a hidden topic.
+                int expected = row.api().equals("CONSUMER_GROUP_DESCRIBE") ? 1 : 0;
+                assertThat(denials() - before).as(row.api()).isEqualTo(expected);
             }
         }
-
-        assertThat(denials()).isEqualTo(before);
     }
 
     private static long denials() {
