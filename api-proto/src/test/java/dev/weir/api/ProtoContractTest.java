@@ -20,6 +20,7 @@ import dev.weir.api.v1.Metadata;
 import dev.weir.api.v1.Produce;
 import dev.weir.api.v1.ReassignmentOuterClass;
 import dev.weir.api.v1.Security;
+import dev.weir.api.v1.TransactionProto;
 
 import org.junit.jupiter.api.Test;
 
@@ -57,7 +58,8 @@ class ProtoContractTest {
                     Explain.getDescriptor(),
                     ClusterStatus.getDescriptor(),
                     ReassignmentOuterClass.getDescriptor(),
-                    Security.getDescriptor());
+                    Security.getDescriptor(),
+                    TransactionProto.getDescriptor());
 
     private static final List<FileDescriptor> INTERNAL_FILES =
             List.of(ReplicationProto.getDescriptor());

@@ -46,7 +46,8 @@ final class ProtoCommand implements Callable<Integer> {
                     "weir/v1/metadata.proto",
                     "weir/v1/produce.proto",
                     "weir/v1/reassignment.proto",
-                    "weir/v1/security.proto");
+                    "weir/v1/security.proto",
+                    "weir/v1/transaction.proto");
 
     @Parameters(
             paramLabel = "DIR",
