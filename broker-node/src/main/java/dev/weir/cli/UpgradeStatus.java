@@ -172,6 +172,7 @@ record UpgradeStatus(int featureLevel, List<Node> nodes, Binary binary) {
             case FeatureLevelSet.REASSIGNMENT_LEVEL ->
                     "partition reassignment, balancing and decommissioning";
             case FeatureLevelSet.SECURITY_LEVEL -> "users, ACLs and quotas";
+            case FeatureLevelSet.TRANSACTIONS_LEVEL -> "transactions";
             default -> "the features that the changelog lists for it";
         };
     }

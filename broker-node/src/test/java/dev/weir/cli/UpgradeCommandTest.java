@@ -115,6 +115,7 @@ class UpgradeCommandTest {
                             "feature level 1",
                             "level 3 enables partition reassignment",
                             "level 4 enables users, ACLs and quotas",
+                            "level 5 enables transactions",
                             "next: start node 2, which is down");
             assertRefused(
                     run(node, "cluster upgrade --finalize --yes"),

@@ -135,7 +135,7 @@ class ConsoleReassignmentsIT {
                         "weir_cluster_reassignment_blocked_partitions 0.0",
                         "weir_cluster_under_replicated_partitions 0.0",
                         "weir_cluster_health_status 0.0",
-                        "weir_metadata_feature_level 4.0");
+                        "weir_metadata_feature_level 5.0");
     }
 
     @Test

@@ -26,8 +26,12 @@ public record FeatureLevelSet(String feature, int level) implements MetadataReco
     /// The level from which the metadata may contain users, ACLs and quotas ([SecurityRecord]).
     public static final int SECURITY_LEVEL = 4;
 
+    /// The level from which logs may contain transactional batches and markers. It adds no type of
+    /// metadata record.
+    public static final int TRANSACTIONS_LEVEL = 5;
+
     /// The highest level that this build supports, and the level of a new cluster.
-    public static final int MAX_WEIR_VERSION_LEVEL = SECURITY_LEVEL;
+    public static final int MAX_WEIR_VERSION_LEVEL = TRANSACTIONS_LEVEL;
 
     public FeatureLevelSet {
         ArgumentChecks.notEmpty(feature, "feature");
