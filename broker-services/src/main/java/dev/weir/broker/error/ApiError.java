@@ -36,6 +36,7 @@ public record ApiError(
             EnumSet.of(
                     ErrorReason.NO_LEADER,
                     ErrorReason.NOT_COORDINATOR,
+                    ErrorReason.CONCURRENT_TRANSACTIONS,
                     ErrorReason.HIGH_WATERMARK_NOT_READY);
 
     /// An invalid field or an exceeded quota.

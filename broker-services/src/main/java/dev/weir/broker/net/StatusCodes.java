@@ -22,6 +22,7 @@ public final class StatusCodes {
                     INVALID_PARTITION_COUNT,
                     INVALID_TIMESTAMP,
                     INVALID_RECORD,
+                    INVALID_TRANSACTION_TIMEOUT,
                     CORRUPT_BATCH,
                     DECOMPRESSED_SIZE_EXCEEDED ->
                     Status.Code.INVALID_ARGUMENT;
@@ -31,6 +32,7 @@ public final class StatusCodes {
                     UNKNOWN_VOTER,
                     UNKNOWN_USER,
                     UNKNOWN_GROUP,
+                    UNKNOWN_TRANSACTIONAL_ID,
                     UNKNOWN_MEMBER ->
                     Status.Code.NOT_FOUND;
             case VOTER_EXISTS, USER_EXISTS, TOPIC_EXISTS, INSTANCE_ID_IN_USE ->
@@ -52,6 +54,7 @@ public final class StatusCodes {
                     OUT_OF_ORDER_SEQUENCE,
                     UNKNOWN_PRODUCER_ID,
                     PRODUCER_FENCED,
+                    INVALID_TRANSACTION_STATE,
                     FENCED_MEMBER_EPOCH,
                     GROUP_NOT_EMPTY,
                     WRONG_CLUSTER ->
@@ -63,6 +66,7 @@ public final class StatusCodes {
                     NOT_ENOUGH_REPLICAS,
                     HIGH_WATERMARK_NOT_READY,
                     NOT_COORDINATOR,
+                    CONCURRENT_TRANSACTIONS,
                     NO_CONTROLLER,
                     NODE_NOT_READY,
                     NODE_STOPPING ->
@@ -80,7 +84,8 @@ public final class StatusCodes {
                     GROUP_FULL ->
                     Status.Code.RESOURCE_EXHAUSTED;
             case STORED_BATCH_CORRUPT -> Status.Code.DATA_LOSS;
-            case OUTCOME_UNKNOWN, MEMBER_MOVED, CHANGE_OUTCOME_UNKNOWN -> Status.Code.ABORTED;
+            case OUTCOME_UNKNOWN, MEMBER_MOVED, CHANGE_OUTCOME_UNKNOWN, TRANSACTION_ABORTED ->
+                    Status.Code.ABORTED;
             case REBALANCE_TIMED_OUT, IDLE_STREAM -> Status.Code.DEADLINE_EXCEEDED;
             case UNAUTHENTICATED, CREDENTIALS_EXPIRED -> Status.Code.UNAUTHENTICATED;
             case ACL_DENIED -> Status.Code.PERMISSION_DENIED;
