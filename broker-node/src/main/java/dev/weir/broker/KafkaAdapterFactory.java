@@ -82,7 +82,7 @@ record KafkaAdapterFactory(
     ///
     /// @param node the view of the cluster that is advertised to clients
     private KafkaHandlerRegistry handlers(KafkaClusterView node) {
-        var handlers = new KafkaHandlerRegistry();
+        var handlers = new KafkaHandlerRegistry(metadata::areTransactionsEnabled);
         registerDataHandlers(handlers, node);
         new AdminHandlerRegistrar(admin, reassignments, node, usages, quorum).register(handlers);
         GroupHandlerRegistrar.register(handlers, groups, node);

@@ -15,9 +15,8 @@ import java.util.stream.Collectors;
 /// (both inclusive), and the first flexible version (with tagged fields, KIP-482), or -1 if there
 /// is none.
 public enum KafkaApi {
-    /// Version 12 and later are not supported, because they implicitly add partitions to a
-    /// transaction.
-    PRODUCE(0, 3, 11, 9),
+    /// Version 13, which identifies topics by id, is not supported.
+    PRODUCE(0, 3, 12, 9),
     FETCH(1, 4, 18, 12),
     LIST_OFFSETS(2, 1, 11, 6),
     METADATA(3, 0, 13, 9),
@@ -39,6 +38,12 @@ public enum KafkaApi {
     DELETE_RECORDS(21, 0, 2, 2),
     INIT_PRODUCER_ID(22, 0, 5, 2),
     OFFSET_FOR_LEADER_EPOCH(23, 2, 4, 4),
+    /// Version 4 and later are used only between Kafka's brokers.
+    ADD_PARTITIONS_TO_TXN(24, 0, 3, 3),
+    ADD_OFFSETS_TO_TXN(25, 0, 4, 3),
+    END_TXN(26, 0, 5, 3),
+    WRITE_TXN_MARKERS(27, 1, 2, 1),
+    TXN_OFFSET_COMMIT(28, 0, 5, 3),
     DESCRIBE_ACLS(29, 1, 3, 2),
     CREATE_ACLS(30, 1, 3, 2),
     DELETE_ACLS(31, 1, 3, 2),
@@ -102,6 +107,22 @@ public enum KafkaApi {
     /// Returns the highest supported version, inclusive.
     public short maxVersion() {
         return (short) maxVersion;
+    }
+
+    /// Returns the highest version to advertise in a cluster that has not enabled transactions, or
+    /// -1 if the API is not advertised there. Produce 12 is left out because clients take it as a
+    /// sign that partitions join a transaction implicitly (KIP-890).
+    public short maxVersionWithoutTransactions() {
+        return switch (this) {
+            case PRODUCE -> 11;
+            case ADD_PARTITIONS_TO_TXN,
+                    ADD_OFFSETS_TO_TXN,
+                    END_TXN,
+                    WRITE_TXN_MARKERS,
+                    TXN_OFFSET_COMMIT ->
+                    -1;
+            default -> maxVersion();
+        };
     }
 
     /// Returns whether a request version is supported.

@@ -43,21 +43,32 @@ final class ApiVersionsHandler implements KafkaApiHandler<ApiVersionsRequestData
     /// Builds a response that lists all supported APIs, with the given error code.
     ApiVersionsResponseData buildResponse(Errors error) {
         var response = new ApiVersionsResponseData().setErrorCode(error.code());
+        // Read once: clients fail if they see only some of the versions of KIP-890.
+        boolean hasTransactions = handlers.areTransactionsEnabled();
         for (var api : handlers.apis()) {
+            short maxVersion =
+                    hasTransactions ? api.maxVersion() : api.maxVersionWithoutTransactions();
+            if (maxVersion < 0) {
+                continue;
+            }
             response.apiKeys()
                     .add(
                             new ApiVersion()
                                     .setApiKey(api.key())
                                     .setMinVersion(minVersion(api))
-                                    .setMaxVersion(api.maxVersion()));
+                                    .setMaxVersion(maxVersion));
         }
         addFeature(response, "group.version", 1);
-        return response;
+        if (hasTransactions) {
+            addFeature(response, "transaction.version", 2);
+        }
+        // Clients keep the features with the highest epoch that any broker has reported.
+        return response.setFinalizedFeaturesEpoch(hasTransactions ? 1 : 0);
     }
 
     /// Advertises a feature as supported and finalized; `group.version` 1 enables server-side
-    /// assignment (KIP-848). The minimum level is not 0, because Kafka's Java clients 3.3 to 3.7
-    /// reject such a response.
+    /// assignment (KIP-848), and `transaction.version` 2 an epoch per transaction (KIP-890). The
+    /// minimum level is not 0, because Kafka's Java clients 3.3 to 3.7 reject such a response.
     private static void addFeature(ApiVersionsResponseData response, String name, int level) {
         response.supportedFeatures()
                 .add(
@@ -65,8 +76,7 @@ final class ApiVersionsHandler implements KafkaApiHandler<ApiVersionsRequestData
                                 .setName(name)
                                 .setMinVersion((short) level)
                                 .setMaxVersion((short) level));
-        response.setFinalizedFeaturesEpoch(0)
-                .finalizedFeatures()
+        response.finalizedFeatures()
                 .add(
                         new FinalizedFeatureKey()
                                 .setName(name)

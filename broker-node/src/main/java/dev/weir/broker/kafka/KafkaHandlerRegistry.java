@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
@@ -19,6 +20,14 @@ import java.util.function.UnaryOperator;
 public final class KafkaHandlerRegistry {
 
     private final Map<Short, Registration<?>> byKey = new HashMap<>();
+    private final BooleanSupplier areTransactionsEnabled;
+
+    /// Creates an empty registry.
+    ///
+    /// @param areTransactionsEnabled whether the cluster's current feature level has transactions
+    public KafkaHandlerRegistry(BooleanSupplier areTransactionsEnabled) {
+        this.areTransactionsEnabled = areTransactionsEnabled;
+    }
 
     /// An API and its handler.
     ///
@@ -73,6 +82,12 @@ public final class KafkaHandlerRegistry {
 
     Optional<Registration<?>> find(short key) {
         return Optional.ofNullable(byKey.get(key));
+    }
+
+    /// Returns whether the APIs for transactions are advertised. They are served in either case,
+    /// because a client may have learned of them from a node with newer metadata.
+    boolean areTransactionsEnabled() {
+        return areTransactionsEnabled.getAsBoolean();
     }
 
     /// Returns the registered APIs, ordered by key.

@@ -20,7 +20,7 @@ import java.util.Map;
 /// Batches are kept in order while they fit; the others are replaced by null.
 ///
 /// Kafka's generated classes need the whole request, so this class parses the structure itself
-/// (Produce versions 3 to 11; KIP-482 for the compact encoding).
+/// (Produce versions 3 to 12; KIP-482 for the compact encoding).
 ///
 /// Not thread-safe.
 final class OversizedProduceTrimmer {

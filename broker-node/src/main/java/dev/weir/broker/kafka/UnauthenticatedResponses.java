@@ -85,7 +85,12 @@ record UnauthenticatedResponses(Endpoint advertised) {
                     CONSUMER_GROUP_HEARTBEAT,
                     CONSUMER_GROUP_DESCRIBE ->
                     Errors.GROUP_AUTHORIZATION_FAILED;
-            case DESCRIBE_TRANSACTIONS -> Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+            case ADD_PARTITIONS_TO_TXN,
+                    ADD_OFFSETS_TO_TXN,
+                    END_TXN,
+                    TXN_OFFSET_COMMIT,
+                    DESCRIBE_TRANSACTIONS ->
+                    Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
             default -> Errors.CLUSTER_AUTHORIZATION_FAILED;
         };
     }

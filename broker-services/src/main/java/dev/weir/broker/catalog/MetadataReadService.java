@@ -17,6 +17,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.history.ImageLookupResult;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.watch.ImageWatch;
 import dev.weir.metadata.watch.ImageWatchEvent;
@@ -152,6 +153,11 @@ public final class MetadataReadService {
     /// Returns a new map of the registered brokers by node id.
     public SortedMap<Integer, BrokerMetadata> brokers() {
         return MetadataView.brokers(metadata.image());
+    }
+
+    /// Returns whether the cluster's feature level enables transactions.
+    public boolean areTransactionsEnabled() {
+        return metadata.image().featureLevel() >= FeatureLevelSet.TRANSACTIONS_LEVEL;
     }
 
     /// Returns the node that leads the quorum, if this node knows one.
