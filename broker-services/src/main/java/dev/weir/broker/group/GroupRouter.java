@@ -4,16 +4,13 @@ package dev.weir.broker.group;
 import static dev.weir.broker.group.GroupCoordinator.OFFSETS_TOPIC;
 
 import dev.weir.broker.coordinator.CoordinatorListener;
-import dev.weir.broker.coordinator.CoordinatorTopic;
+import dev.weir.broker.coordinator.CoordinatorRouter;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.ControllerErrors;
-import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupError;
 import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.group.core.GroupSnapshot;
-import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.routing.LeaderRequest;
 import dev.weir.broker.routing.LeaderRequest.Retry;
@@ -22,18 +19,9 @@ import dev.weir.broker.routing.RouteTarget;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.broker.security.ResolvedTopic;
-import dev.weir.metadata.controller.core.CommandOutcome;
-import dev.weir.metadata.controller.core.CommandRejection;
-import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.PartitionState;
 
-import java.time.Duration;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
@@ -52,46 +40,26 @@ public record GroupRouter(
         MetadataSource metadata,
         LeaderRouter leaders,
         AccessControl access) {
-    private static final Duration CREATION_TIMEOUT = Duration.ofSeconds(5);
-
-    /// An attempt can end without a response during a controller failover. The next attempt then
-    /// finds the topic or creates it.
-    private static final int MAX_CREATE_ATTEMPTS = 3;
-
     /// Returns the group's partition, creating the offsets topic if necessary.
     ///
     /// @return fails with an [ApiException] if the topic does not exist and cannot be created now
     public CompletableFuture<RouteTarget> target(String group) {
-        return imageWithTopic(false).thenApply(image -> target(group, image));
+        return routes().target(group);
     }
 
     /// Returns the partition of a group that must already exist. Never creates the offsets topic.
     ///
     /// @return fails with an [ApiException]: `UNKNOWN_GROUP` if the topic does not exist
     public CompletableFuture<RouteTarget> targetOfExisting(String group) {
-        return imageWithTopic(true).thenApply(image -> target(group, image));
+        return routes().targetOfExisting(
+                        group, () -> GroupApiErrors.of(GroupError.UNKNOWN_GROUP, group));
     }
 
     /// Returns the ids of the nodes that lead a partition of the offsets topic.
     ///
     /// @throws ApiException `NOT_COORDINATOR` if any of its partitions has no leader
     public Set<Integer> coordinatorNodes() {
-        var nodes = new TreeSet<Integer>();
-        for (var partition : OFFSETS_TOPIC.partitions(metadata.image())) {
-            nodes.add(
-                    partition
-                            .leader()
-                            .orElseThrow(
-                                    () ->
-                                            new ApiException(
-                                                    ApiError.of(
-                                                            ErrorReason.NOT_COORDINATOR,
-                                                            "a partition of "
-                                                                    + OFFSETS_TOPIC.name()
-                                                                    + " currently has no leader;"
-                                                                    + " retry"))));
-        }
-        return nodes;
+        return routes().coordinatorNodes();
     }
 
     /// Validates the group id, and checks that the caller may perform `operation` on the group.
@@ -117,8 +85,7 @@ public record GroupRouter(
             CompletableFuture<RouteTarget> target,
             Retry retry,
             LeaderRequest<A> request) {
-        var bounded = caller.withTimeout(leaders.scheduler().nowMs(), ApiLimits.ACK_TIMEOUT_MS);
-        return target.thenCompose(found -> leaders.call(bounded, found, retry, request));
+        return routes().call(caller, target, retry, request);
     }
 
     /// Submits a request to this node's coordinator.
@@ -182,74 +149,11 @@ public record GroupRouter(
     /// Returns the `NOT_COORDINATOR` error of this node. It carries the latest leader epoch of the
     /// group's partition, so that the requester ignores older metadata.
     ApiError notCoordinator(String group) {
-        var error = GroupApiErrors.notCoordinator(group);
-        return state(group).map(state -> error.with("epoch", state.leaderEpoch())).orElse(error);
+        return routes().withLeaderEpoch(GroupApiErrors.notCoordinator(group), group);
     }
 
-    /// Returns the state of the group's partition, or empty if the offsets topic does not exist.
-    Optional<PartitionState> state(String group) {
-        return OFFSETS_TOPIC
-                .find(metadata.image())
-                .map(
-                        topic ->
-                                topic.partitions()
-                                        .get(
-                                                CoordinatorTopic.partitionOf(group, topic)
-                                                        .partition()));
-    }
-
-    private static RouteTarget target(String group, ClusterImage image) {
-        var topic = OFFSETS_TOPIC.find(image).orElse(null);
-        if (topic == null) {
-            throw new ApiException(GroupApiErrors.of(GroupError.UNKNOWN_GROUP, group));
-        }
-        int partition = CoordinatorTopic.partitionOf(group, topic).partition();
-        return RouteTarget.of(ResolvedTopic.of(topic), partition, OptionalInt.empty());
-    }
-
-    private CompletableFuture<ClusterImage> imageWithTopic(boolean validateOnly) {
-        var image = metadata.image();
-        return OFFSETS_TOPIC.find(image).isPresent()
-                ? CompletableFuture.completedFuture(image)
-                : create(image, validateOnly, MAX_CREATE_ATTEMPTS);
-    }
-
-    /// @param validateOnly whether only to check with the controller if the topic exists, since
-    ///   this node's image may be stale
-    private CompletableFuture<ClusterImage> create(
-            ClusterImage image, boolean validateOnly, int attempts) {
-        return metadata.gateway()
-                .submit(OFFSETS_TOPIC.createCommand(image, validateOnly), CREATION_TIMEOUT)
-                .thenCompose(
-                        outcome ->
-                                switch (outcome) {
-                                    case CommandOutcome.Committed(_, long offset) ->
-                                            metadata.imageAtLeast(offset);
-                                    // Another request created the topic first.
-                                    case CommandOutcome.Rejected(var rejection, long offset)
-                                            when rejection.code()
-                                                    == CommandRejection.Code.TOPIC_EXISTS ->
-                                            metadata.imageAtLeast(offset);
-                                    case CommandOutcome.Rejected _ ->
-                                            throw new ApiException(topicCreationError(outcome));
-                                    default -> {
-                                        if (attempts == 1) {
-                                            throw new ApiException(topicCreationError(outcome));
-                                        }
-                                        yield create(image, validateOnly, attempts - 1);
-                                    }
-                                })
-                .toCompletableFuture();
-    }
-
-    private static ApiError topicCreationError(CommandOutcome outcome) {
-        return ApiError.of(
-                ErrorReason.NOT_COORDINATOR,
-                "cannot create the topic "
-                        + OFFSETS_TOPIC.name()
-                        + ": "
-                        + ControllerErrors.ofIdempotent(outcome).message()
-                        + "; retry");
+    CoordinatorRouter routes() {
+        return new CoordinatorRouter(OFFSETS_TOPIC, metadata, leaders);
     }
 
     /// Equal for callers that the authorizer cannot tell apart, so that a member that reconnects

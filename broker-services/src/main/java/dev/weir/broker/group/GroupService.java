@@ -69,8 +69,7 @@ public final class GroupService {
     /// @return fails with `NOT_COORDINATOR` while there is no coordinator
     public CompletableFuture<Integer> findCoordinator(String group, RequestContext caller) {
         return router.authorize(caller, Operation.DESCRIBE, group)
-                .thenCompose(_ -> router.target(group))
-                .thenApply(_ -> router.state(group).orElseThrow().leader())
+                .thenCompose(_ -> router.routes().findCoordinator(group))
                 .thenApply(
                         leader ->
                                 leader.orElseThrow(

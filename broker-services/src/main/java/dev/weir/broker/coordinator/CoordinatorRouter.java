@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.coordinator;
+
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ControllerErrors;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.limits.ApiLimits;
+import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.broker.routing.LeaderRequest;
+import dev.weir.broker.routing.LeaderRequest.Retry;
+import dev.weir.broker.routing.LeaderRouter;
+import dev.weir.broker.routing.RouteTarget;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.ResolvedTopic;
+import dev.weir.metadata.controller.core.CommandOutcome;
+import dev.weir.metadata.controller.core.CommandRejection;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.TopicImage;
+import dev.weir.metadata.record.PartitionState;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/// Takes requests to the coordinator of a key, which is the leader of the key's partition of a
+/// [CoordinatorTopic]. Creates the topic when the first key needs it.
+///
+/// Thread-safe; never blocks.
+///
+/// @param metadata provides the metadata image and access to the controller
+public record CoordinatorRouter(
+        CoordinatorTopic topic, MetadataSource metadata, LeaderRouter leaders) {
+
+    private static final Duration CREATION_TIMEOUT = Duration.ofSeconds(5);
+
+    /// An attempt can end without a response during a controller failover. The next attempt then
+    /// finds the topic or creates it.
+    private static final int MAX_CREATE_ATTEMPTS = 3;
+
+    /// Returns the key's partition, creating the topic if necessary.
+    ///
+    /// @return fails with an [ApiException] if the topic does not exist and cannot be created now
+    public CompletableFuture<RouteTarget> target(String key) {
+        return imageWithTopic(false)
+                .thenApply(image -> target(key, topic.find(image).orElseThrow()));
+    }
+
+    /// Returns the partition of a key that must already exist. Never creates the topic.
+    ///
+    /// @param unknown provides the error with which the result fails if the topic does not exist
+    public CompletableFuture<RouteTarget> targetOfExisting(String key, Supplier<ApiError> unknown) {
+        return imageWithTopic(true)
+                .thenApply(
+                        image ->
+                                target(
+                                        key,
+                                        topic.find(image)
+                                                .orElseThrow(
+                                                        () -> new ApiException(unknown.get()))));
+    }
+
+    /// Returns the node id of the key's coordinator, creating the topic if necessary.
+    ///
+    /// @return empty while the key's partition has no leader; fails like [#target]
+    public CompletableFuture<OptionalInt> findCoordinator(String key) {
+        return target(key).thenApply(_ -> state(key).orElseThrow().leader());
+    }
+
+    /// Returns the ids of the nodes that lead a partition of the topic.
+    ///
+    /// @throws ApiException `NOT_COORDINATOR` if any of its partitions has no leader
+    public Set<Integer> coordinatorNodes() {
+        var nodes = new TreeSet<Integer>();
+        for (var partition : topic.partitions(metadata.image())) {
+            if (partition.leader().isEmpty()) {
+                throw new ApiException(
+                        ApiError.of(
+                                ErrorReason.NOT_COORDINATOR,
+                                "a partition of "
+                                        + topic.name()
+                                        + " currently has no leader; retry"));
+            }
+            nodes.add(partition.leader().getAsInt());
+        }
+        return nodes;
+    }
+
+    /// Executes a request at the coordinator, on this node or another; see [LeaderRouter#call].
+    public <A> CompletableFuture<A> call(
+            RequestContext caller,
+            CompletableFuture<RouteTarget> target,
+            Retry retry,
+            LeaderRequest<A> request) {
+        var bounded = caller.withTimeout(leaders.scheduler().nowMs(), ApiLimits.ACK_TIMEOUT_MS);
+        return target.thenCompose(found -> leaders.call(bounded, found, retry, request));
+    }
+
+    /// Adds the latest leader epoch of the key's partition to a `NOT_COORDINATOR` error, so that
+    /// the requester ignores older metadata.
+    public ApiError withLeaderEpoch(ApiError error, String key) {
+        return state(key).map(state -> error.with("epoch", state.leaderEpoch())).orElse(error);
+    }
+
+    /// Returns the state of the key's partition, or empty if the topic does not exist.
+    public Optional<PartitionState> state(String key) {
+        return topic.find(metadata.image())
+                .map(
+                        found ->
+                                found.partitions()
+                                        .get(CoordinatorTopic.partitionOf(key, found).partition()));
+    }
+
+    private static RouteTarget target(String key, TopicImage topic) {
+        int partition = CoordinatorTopic.partitionOf(key, topic).partition();
+        return RouteTarget.of(ResolvedTopic.of(topic), partition, OptionalInt.empty());
+    }
+
+    private CompletableFuture<ClusterImage> imageWithTopic(boolean validateOnly) {
+        var image = metadata.image();
+        return topic.find(image).isPresent()
+                ? CompletableFuture.completedFuture(image)
+                : create(image, validateOnly, MAX_CREATE_ATTEMPTS);
+    }
+
+    /// @param validateOnly whether only to check with the controller if the topic exists, since
+    ///   this node's image may be stale
+    private CompletableFuture<ClusterImage> create(
+            ClusterImage image, boolean validateOnly, int attempts) {
+        return metadata.gateway()
+                .submit(topic.createCommand(image, validateOnly), CREATION_TIMEOUT)
+                .thenCompose(
+                        outcome ->
+                                switch (outcome) {
+                                    case CommandOutcome.Committed(_, long offset) ->
+                                            metadata.imageAtLeast(offset);
+                                    // Another request created the topic first.
+                                    case CommandOutcome.Rejected(var rejection, long offset)
+                                            when rejection.code()
+                                                    == CommandRejection.Code.TOPIC_EXISTS ->
+                                            metadata.imageAtLeast(offset);
+                                    case CommandOutcome.Rejected _ ->
+                                            throw new ApiException(topicCreationError(outcome));
+                                    default -> {
+                                        if (attempts == 1) {
+                                            throw new ApiException(topicCreationError(outcome));
+                                        }
+                                        yield create(image, validateOnly, attempts - 1);
+                                    }
+                                })
+                .toCompletableFuture();
+    }
+
+    private ApiError topicCreationError(CommandOutcome outcome) {
+        return ApiError.of(
+                ErrorReason.NOT_COORDINATOR,
+                "cannot create the topic "
+                        + topic.name()
+                        + ": "
+                        + ControllerErrors.ofIdempotent(outcome).message()
+                        + "; retry");
+    }
+}
