@@ -309,7 +309,8 @@ final class ProduceForwarder implements UpstreamProduceStream.Listener {
                 request.bytes.duplicate(),
                 options.acks(),
                 epoch,
-                options.keepsOffsets());
+                options.keepsOffsets(),
+                options.transactionalId());
     }
 
     private @Nullable UpstreamProduceStream upstream(int nodeId) {

@@ -50,11 +50,17 @@ public final class ProduceSession implements AutoCloseable {
     ///   unknown
     /// @param keepsOffsets whether the batch already has its offsets; it is then rejected unless it
     ///   fits at the end of the log and the caller has `ALTER_CONFIGS` on the topic
+    /// @param transactionalId the id that owns the producer id of a transactional batch, which the
+    ///   caller must be allowed to write with; empty for other batches
     public record Options(
-            Acks acks, OptionalInt leaderEpoch, long deadlineMs, boolean keepsOffsets) {
+            Acks acks,
+            OptionalInt leaderEpoch,
+            long deadlineMs,
+            boolean keepsOffsets,
+            String transactionalId) {
 
         public Options(Acks acks, OptionalInt leaderEpoch, long deadlineMs) {
-            this(acks, leaderEpoch, deadlineMs, false);
+            this(acks, leaderEpoch, deadlineMs, false, "");
         }
     }
 
@@ -92,6 +98,9 @@ public final class ProduceSession implements AutoCloseable {
                 // Such a batch is exempt from the topic's rules for timestamps and keys.
                 var key = new RequestedTopic.ById(topic.topicId());
                 var _ = resolver.topic(key, caller, Operation.ALTER_CONFIGS);
+            }
+            if (!options.transactionalId.isEmpty()) {
+                resolver.requireTransactionalId(options.transactionalId, caller);
             }
             id = topic.partition(partition);
         } catch (ApiException e) {

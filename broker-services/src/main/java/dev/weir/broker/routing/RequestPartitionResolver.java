@@ -63,6 +63,13 @@ public final class RequestPartitionResolver {
         return ResolvedTopic.of(access.resolveTopic(image.get(), key, caller, operation));
     }
 
+    /// Checks that the caller may write in the transactions of a transactional id.
+    ///
+    /// @throws ApiException see [AccessControl#requireTransactionalId]
+    public void requireTransactionalId(String transactionalId, RequestContext caller) {
+        access.requireTransactionalId(caller, Operation.WRITE, transactionalId);
+    }
+
     /// Returns this node's replica of an existing partition.
     ///
     /// @param requestEpoch the leader epoch in the request, used only to build the error: a stale

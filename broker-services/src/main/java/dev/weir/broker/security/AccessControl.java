@@ -105,6 +105,13 @@ public final class AccessControl {
         require(caller, operation, new Resource.Group(group));
     }
 
+    /// Checks that the caller may perform `operation` on a transactional id, which need not exist.
+    ///
+    /// @throws ApiException `ACL_DENIED` if not
+    public void requireTransactionalId(RequestContext caller, Operation operation, String id) {
+        require(caller, operation, new Resource.TransactionalId(id));
+    }
+
     /// Checks that the caller may perform `operation` on `resource`, which need not exist.
     ///
     /// @throws ApiException `ACL_DENIED` if not

@@ -186,7 +186,8 @@ public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceI
                 ProduceRequest.newBuilder()
                         .setTopic(request.getTopic())
                         .setAcksValue(request.getAcksValue())
-                        .setKeepOffsets(request.getKeepOffsets());
+                        .setKeepOffsets(request.getKeepOffsets())
+                        .setTransactionalId(request.getTransactionalId());
         if (request.hasPartition()) {
             produce.setPartition(request.getPartition());
         }

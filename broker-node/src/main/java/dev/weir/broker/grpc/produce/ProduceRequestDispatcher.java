@@ -74,7 +74,11 @@ public final class ProduceRequestDispatcher {
             call.onTopicResolved(topic);
             var options =
                     new ProduceSession.Options(
-                            acks(request), epoch(request), deadlineMs, request.getKeepOffsets());
+                            acks(request),
+                            epoch(request),
+                            deadlineMs,
+                            request.getKeepOffsets(),
+                            transactionalId(request));
             append =
                     switch (request.getPayloadCase()) {
                         case RECORD_BATCH -> prepareBatch(request, topic, session, options, call);
@@ -143,6 +147,17 @@ public final class ProduceRequestDispatcher {
                         collector.listener(index));
             }
         };
+    }
+
+    private static String transactionalId(ProduceRequest request) {
+        if (request.hasRecords() && !request.getTransactionalId().isEmpty()) {
+            throw new ApiException(
+                    ApiError.badField(
+                            "transactional_id",
+                            "is allowed only with a record_batch; write structured records on the"
+                                + " Transact stream"));
+        }
+        return request.getTransactionalId();
     }
 
     private static Acks acks(ProduceRequest request) {

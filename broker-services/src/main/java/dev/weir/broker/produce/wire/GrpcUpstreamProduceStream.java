@@ -74,6 +74,7 @@ final class GrpcUpstreamProduceStream
                 .setAcks(acks(request.acks()))
                 .setLeaderEpoch(request.leaderEpoch())
                 .setKeepOffsets(request.keepsOffsets())
+                .setTransactionalId(request.transactionalId())
                 .setRecordBatch(UnsafeByteOperations.unsafeWrap(request.batch()))
                 .build();
     }

@@ -41,13 +41,15 @@ public interface UpstreamProduceStream {
     ///   arrives
     /// @param leaderEpoch the expected epoch; a leader with a different epoch rejects the batch
     /// @param keepsOffsets whether the offsets in the batch must be preserved
+    /// @param transactionalId empty unless the batch is transactional
     record Request(
             long id,
             TopicIdPartition partition,
             ByteBuffer batch,
             Acks acks,
             int leaderEpoch,
-            boolean keepsOffsets) {}
+            boolean keepsOffsets,
+            String transactionalId) {}
 
     /// Opens streams to other nodes. Thread-safe.
     interface Connector {
