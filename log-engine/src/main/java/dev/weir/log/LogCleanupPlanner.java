@@ -28,9 +28,6 @@ final class LogCleanupPlanner {
     /// Limits the work of one call, because removing a segment renames two files.
     private static final int MAX_REMOVALS_PER_CALL = 8;
 
-    /// The memory for the keys of one compaction, enough for about 500,000.
-    private static final int OFFSET_MAP_BYTES = 16 << 20;
-
     private static final long RETAIN_FOREVER_MS = Long.MAX_VALUE;
 
     /// The delay after a compaction that did not succeed.
@@ -158,7 +155,7 @@ final class LogCleanupPlanner {
                         compactionFile,
                         new CompactionTask.Parameters(
                                 retained,
-                                OFFSET_MAP_BYTES,
+                                config.compaction().offsetMapBytes(),
                                 config.segmentBytes(),
                                 config.indexIntervalBytes(),
                                 tombstoneRetentionMs,
