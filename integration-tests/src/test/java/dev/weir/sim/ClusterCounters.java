@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// Counts the faults and events that occurred in a [ClusterSimulation] run.
-final class ClusterCounters extends SimulationCounters {
+final class ClusterCounters extends NetworkCounters {
 
     long elections;
     long eligibleElections;
@@ -39,9 +39,7 @@ final class ClusterCounters extends SimulationCounters {
     long resignations;
     long skipped;
     long unknownProposals;
-    long dropped;
-    long late;
-    long duplicatedMessages;
+
     long linkBreaks;
     long shutdowns;
     long durabilityChanges;

@@ -50,7 +50,10 @@ final class ClusterSimulation {
     private ClusterSimulation(long seed, boolean isTracing, boolean hasReassignments) {
         engine = new SimulationEngine(seed, isTracing);
         plan = ClusterSimulationPlan.random(engine, hasReassignments);
-        net = new SimNetwork(engine, plan, counters);
+        var rates =
+                new SimNetwork.FaultRates(
+                        plan.dropPerMille(), plan.latePerMille(), plan.dupPerMille());
+        net = new SimNetwork(engine, plan.nodes(), rates, counters);
         checker = new ClusterInvariantChecker(this);
         quorum = new SimMetadataQuorum(engine, net, plan, counters, checker);
         operator = new SimOperator(this);

@@ -3,9 +3,9 @@ package dev.weir.sim;
 
 import java.util.Arrays;
 
-/// The simulated network of a [ClusterSimulation]: directed links between nodes, and between the
-/// clients (endpoint 0) and nodes. A link preserves order within each lane, except for injected
-/// delays, losses and duplicates, and can be blocked.
+/// The simulated network of a cluster: directed links between nodes, and between the clients
+/// (endpoint 0) and nodes. A link preserves order within each lane, except for injected delays,
+/// losses and duplicates, and can be blocked.
 final class SimNetwork {
 
     /// The number of lanes, which are independently ordered channels on one link.
@@ -20,17 +20,20 @@ final class SimNetwork {
     private static final int LATE_MS = 1_000;
 
     private final SimulationEngine engine;
-    private final ClusterSimulationPlan plan;
-    private final ClusterCounters counters;
+    private final FaultRates rates;
+    private final NetworkCounters counters;
     private final boolean[][] blocked;
     private final long[][][] lastMs;
     private boolean isFaulty = true;
 
-    SimNetwork(SimulationEngine engine, ClusterSimulationPlan plan, ClusterCounters counters) {
+    /// The rates of lost, delayed and duplicated messages.
+    record FaultRates(int dropPerMille, int latePerMille, int dupPerMille) {}
+
+    SimNetwork(SimulationEngine engine, int nodes, FaultRates rates, NetworkCounters counters) {
         this.engine = engine;
-        this.plan = plan;
+        this.rates = rates;
         this.counters = counters;
-        int endpoints = plan.nodes() + 1;
+        int endpoints = nodes + 1;
         this.blocked = new boolean[endpoints][endpoints];
         this.lastMs = new long[endpoints][endpoints][LANES];
     }
@@ -72,12 +75,12 @@ final class SimNetwork {
     /// Sends a message to whichever process runs on the target when it arrives. The message may be
     /// lost, delayed or duplicated.
     void send(int from, int to, int lane, Packet packet) {
-        if (blocked[from][to] || (isFaulty && engine.chance(plan.dropPerMille()))) {
+        if (blocked[from][to] || (isFaulty && engine.chance(rates.dropPerMille()))) {
             counters.dropped++;
             packet.onLoss().run();
             return;
         }
-        var isDuplicated = isFaulty && engine.chance(plan.dupPerMille());
+        var isDuplicated = isFaulty && engine.chance(rates.dupPerMille());
         if (isDuplicated) {
             counters.duplicatedMessages++;
             engine.deliverTo(
@@ -116,7 +119,7 @@ final class SimNetwork {
     /// delivery is injected.
     long delayMs(int from, int to, int lane) {
         long delay = 1 + engine.nextInt(6);
-        if (isFaulty && engine.chance(plan.latePerMille())) {
+        if (isFaulty && engine.chance(rates.latePerMille())) {
             counters.late++;
             return delay + engine.nextInt(LATE_MS);
         }
