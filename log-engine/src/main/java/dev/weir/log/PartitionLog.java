@@ -4,6 +4,7 @@ package dev.weir.log;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.compaction.CompactionTask;
 import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.producer.AbortedTransaction;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.producer.SequenceCheck;
 import dev.weir.log.recovery.LogRecovery;
@@ -251,6 +252,29 @@ public final class PartitionLog implements AutoCloseable {
     /// Returns the producer state at the log end. The caller must not modify it.
     public ProducerStates producers() {
         return log.producers();
+    }
+
+    /// Returns the last stable offset: the high watermark, or the first offset of the earliest
+    /// transaction that has no marker below it. The outcome of every record below the result is
+    /// known and replicated. An open transaction does not hold the result below the log start.
+    ///
+    /// @param highWatermark the replica's actual high watermark, because the log forgets where the
+    ///   transactions that ended below it began
+    public long lastStableOffset(long highWatermark) {
+        long stable = log.producers().lastStableOffset(highWatermark);
+        return stable == highWatermark
+                ? stable
+                : Math.min(highWatermark, Math.max(stable, startState.offset()));
+    }
+
+    /// Returns the aborted transactions that overlap a range of offsets, ordered by marker offset.
+    /// Thread-safe; performs no I/O.
+    ///
+    /// @param fromOffset the start of the range, inclusive
+    /// @param toOffset the end of the range, exclusive; the result is final if this is at most a
+    ///   last stable offset that was determined before the call
+    public List<AbortedTransaction> abortedTransactions(long fromOffset, long toOffset) {
+        return log.aborted().overlapping(fromOffset, toOffset);
     }
 
     /// Returns the producer state at the log start offset, encoded by

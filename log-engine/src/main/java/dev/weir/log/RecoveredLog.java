@@ -9,6 +9,7 @@ import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.segment.SegmentReader;
+import dev.weir.record.EndMarker;
 import dev.weir.record.RecordBatch;
 
 import java.util.List;
@@ -99,7 +100,9 @@ record RecoveredLog(
                         snapshotOffset <= endOffset && snapshotOffset > atStart.mapEndOffset()
                                 ? files.readProducerSnapshot(snapshotOffset, maxProducers)
                                 : Optional.<ProducerStates>empty();
-                if (snapshot.isPresent()) {
+                // A crash can undo an advance of the log start that the snapshot already reflects.
+                if (snapshot.isPresent()
+                        && snapshot.get().abortedStartOffset() <= atStart.mapEndOffset()) {
                     states = snapshot.get();
                     break;
                 }
@@ -132,21 +135,29 @@ record RecoveredLog(
         return stored.orElseGet(() -> new ProducerStates(maxProducers, logStartOffset));
     }
 
-    /// Applies a batch that is in the log to the producer state.
+    /// Applies a batch that is in the log to the producer state. A marker must be complete; of any
+    /// other batch only the header is read.
     static void updateProducerStates(ProducerStates producers, RecordBatch batch, long nowMs) {
-        if (isSequenced(batch)) {
-            producers.append(
-                    batch.producerId(),
-                    batch.producerEpoch(),
-                    new ProducerBatchMetadata(
-                            batch.baseSequence(),
-                            batch.lastSequence(),
-                            batch.baseOffset(),
-                            batch.lastOffset(),
-                            batch.maxTimestampMs()),
-                    nowMs);
-        } else {
+        if (!isSequenced(batch)) {
+            if (batch.isControl() && batch.isTransactional()) {
+                EndMarker.decode(batch)
+                        .ifPresent(it -> producers.appendMarker(it, batch.baseOffset(), nowMs));
+            }
             producers.advanceTo(batch.nextOffset());
+            return;
+        }
+        var metadata =
+                new ProducerBatchMetadata(
+                        batch.baseSequence(),
+                        batch.lastSequence(),
+                        batch.baseOffset(),
+                        batch.lastOffset(),
+                        batch.maxTimestampMs());
+        if (batch.isTransactional()) {
+            producers.appendTransactional(
+                    batch.producerId(), batch.producerEpoch(), metadata, nowMs);
+        } else {
+            producers.append(batch.producerId(), batch.producerEpoch(), metadata, nowMs);
         }
     }
 

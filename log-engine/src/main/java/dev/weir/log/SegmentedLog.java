@@ -6,6 +6,7 @@ import dev.weir.log.LogWritabilityState.PendingOperation;
 import dev.weir.log.compaction.CompactionCheckpoint;
 import dev.weir.log.compaction.CompactionTask;
 import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.producer.AbortedIndex;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.recovery.LogMetadataFileWriter;
 import dev.weir.log.recovery.SegmentRepair;
@@ -70,8 +71,12 @@ final class SegmentedLog {
     private volatile long durableEndOffset;
     private volatile LeaderEpochHistory epochs;
 
+    private volatile AbortedIndex aborted;
     private LogConfig config;
-    private ProducerStates producers;
+
+    /// Volatile because a truncation replaces it, and may do so on another thread than the one that
+    /// asks for the last stable offset.
+    private volatile ProducerStates producers;
 
     /// The wall-clock time of the last attempt to append, or else of opening the log.
     private long lastAppendMs;
@@ -104,6 +109,7 @@ final class SegmentedLog {
         this.durableEndOffset = outcome.logEndOffset();
         this.epochs = outcome.epochs();
         this.producers = opening.producers();
+        this.aborted = producers.aborted();
         this.lastAppendMs = opening.nowMs();
         this.stateFiles = new LogMetadataFileWriter(files, epochs, start::offset);
         this.segmentFactory = new ActiveSegmentFactory(files, directory.config());
@@ -133,6 +139,11 @@ final class SegmentedLog {
     /// Returns the producer state at the log end. The caller must not modify it.
     ProducerStates producers() {
         return producers;
+    }
+
+    /// Returns the aborted transactions whose markers are below the end offset. Thread-safe.
+    AbortedIndex aborted() {
+        return aborted;
     }
 
     LogConfig config() {
@@ -243,6 +254,10 @@ final class SegmentedLog {
             }
         }
         epochs = newEpochs;
+        if (producers.hasTransactions()) {
+            // Published before the end offset, so before the high watermark can pass a marker.
+            aborted = producers.aborted();
+        }
         endOffset = newEndOffset;
         segmentFactory.preallocateNext(active, config);
         return new AppendResult(baseOffset, newEndOffset, bytes, rolled);
@@ -429,6 +444,7 @@ final class SegmentedLog {
                                     .orElseThrow(),
                             newEndOffset,
                             lastAppendMs);
+            aborted = producers.aborted();
         }
         files.deleteProducerSnapshotsAbove(newEndOffset);
         stateFiles.write(generation, epochs, List.of());
@@ -482,6 +498,7 @@ final class SegmentedLog {
         files.deleteProducerSnapshotsAbove(-1);
         epochs = newEpochs;
         producers = newProducers;
+        aborted = newProducers.aborted();
         var encoded = newProducers.encodeSnapshot();
         start.beginReset(encoded);
         stateFiles.write(

@@ -91,6 +91,7 @@ class ArchitectureTest {
         assertOnlyDependsOn(
                 "dev.weir.log.producer",
                 "dev.weir.log.checkpoint",
+                "dev.weir.record",
                 "java.lang..",
                 "java.nio",
                 "java.util..",

@@ -2,6 +2,7 @@
 package dev.weir.record;
 
 import static dev.weir.record.RecordBatchFormat.*;
+import static dev.weir.record.RecordBatchFormat.TRANSACTIONAL_MASK;
 
 import dev.weir.record.BatchValidationResult.DecompressedTooLarge;
 import dev.weir.record.BatchValidationResult.Malformed;
@@ -34,7 +35,8 @@ public final class BatchValidator {
     /// The following are rejected:
     ///
     /// - anything other than exactly one batch with magic 2, a correct CRC and a known codec;
-    /// - control batches, transactional batches and attributes that a producer must not set;
+    /// - control batches, and attributes that a producer must not set;
+    /// - a transactional batch without a producer ID;
     /// - a batch without records, or with a record count other than `lastOffsetDelta + 1`;
     /// - a producer ID below -1, or a producer ID without an epoch and a sequence;
     /// - invalid lengths or varints, offset deltas other than 0, 1, 2, …, or bytes after the last
@@ -239,12 +241,10 @@ public final class BatchValidator {
         if (batch.isControl()) {
             return new Malformed("attributes", "clients are not allowed to write control batches");
         }
-        if (batch.isTransactional()) {
-            return new Malformed(
-                    "attributes",
-                    "transactional batches are rejected because transactions are not supported");
+        if (batch.isTransactional() && !batch.hasProducerId()) {
+            return new Malformed("attributes", "a transactional batch must have a producer id");
         }
-        int allowed = COMPRESSION_MASK | LOG_APPEND_TIME_MASK;
+        int allowed = COMPRESSION_MASK | LOG_APPEND_TIME_MASK | TRANSACTIONAL_MASK;
         if ((attributes & ~allowed) != 0) {
             return new Malformed(
                     "attributes",

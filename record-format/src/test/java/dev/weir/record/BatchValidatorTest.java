@@ -185,16 +185,27 @@ class BatchValidatorTest {
     }
 
     @Test
-    void rejectsTransactionalBatches() {
+    void acceptsTransactionalBatchWithProducerId() {
+        assertThat(check(changed(b -> b.putShort(ATTRIBUTES_POSITION, (short) TRANSACTIONAL_MASK))))
+                .isInstanceOf(Valid.class);
+    }
+
+    @Test
+    void rejectsTransactionalBatchWithoutProducerId() {
         var check =
-                check(changed(b -> b.putShort(ATTRIBUTES_POSITION, (short) TRANSACTIONAL_MASK)));
+                check(
+                        changed(
+                                b ->
+                                        b.putShort(ATTRIBUTES_POSITION, (short) TRANSACTIONAL_MASK)
+                                                .putLong(
+                                                        RecordBatchFormat.PRODUCER_ID_POSITION,
+                                                        -1)));
 
         assertThat(check)
                 .isInstanceOfSatisfying(
                         Malformed.class,
                         malformed ->
-                                assertThat(malformed.reason())
-                                        .contains("transactions are not supported"));
+                                assertThat(malformed.reason()).contains("must have a producer id"));
     }
 
     @ParameterizedTest

@@ -30,7 +30,7 @@ class MalformedBatchTest {
                     "Length -",
                     "header value length -",
                     "flags that a producer must not set",
-                    "transactions are not supported",
+                    "must have a producer id",
                     "producerId -",
                     "producerEpoch -",
                     "with a producer id");

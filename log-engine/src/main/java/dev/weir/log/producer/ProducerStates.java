@@ -2,6 +2,9 @@
 package dev.weir.log.producer;
 
 import dev.weir.log.checkpoint.ChecksummedFrame;
+import dev.weir.record.EndMarker;
+
+import org.jspecify.annotations.Nullable;
 
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -14,7 +17,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /// Tracks the epoch and the last five batches of each idempotent producer of a partition, to detect
-/// duplicates and sequence gaps. It corresponds to Kafka's `ProducerStateManager`.
+/// duplicates and sequence gaps, and the partition's open and aborted transactions. It corresponds
+/// to Kafka's `ProducerStateManager`.
 ///
 /// The rules follow KIP-98, and KAFKA-19880 for the first batch:
 /// - A new producer, and each new epoch of a producer, must start at sequence 0.
@@ -22,7 +26,10 @@ import java.util.Set;
 /// - A batch with the same epoch, base sequence and last sequence as one of the last five is a
 ///   duplicate. A producer has at most five batches in flight, so every retry is recognized.
 /// - A producer's state expires after 24 hours without an append. Above [#maxProducers], the
-///   producer that has been idle longest is evicted.
+///   producer that has been idle longest is evicted. A producer with an open transaction does not
+///   expire, is not evicted and does not count toward that limit.
+/// - A marker with a higher epoch starts that epoch without batches (KIP-890). After a marker with
+///   the same epoch, sequences continue.
 ///
 /// The state always reflects exactly the batches below [#mapEndOffset].
 ///
@@ -40,7 +47,8 @@ public final class ProducerStates {
     public static final int DEFAULT_MAX_PRODUCERS = 10_000;
 
     private static final String SNAPSHOT_KIND = "PROD";
-    private static final int SNAPSHOT_VERSION = 1;
+    private static final int PLAIN_VERSION = 1;
+    private static final int TRANSACTIONS_VERSION = 2;
     private static final int HEADER_BYTES = Long.BYTES + Integer.BYTES;
     private static final int PRODUCER_BYTES = 2 * Long.BYTES + Short.BYTES + Byte.BYTES;
     private static final int BATCH_BYTES = 2 * Integer.BYTES + 3 * Long.BYTES;
@@ -51,10 +59,16 @@ public final class ProducerStates {
     private final int maxProducers;
     private long mapEndOffset;
 
+    /// Absent until the log has its first transactional batch or marker.
+    private @Nullable TransactionStates transactions;
+
     private static final class State {
         final short epoch;
         final ArrayDeque<ProducerBatchMetadata> batches = new ArrayDeque<>(MAX_BATCHES);
         long lastAppendMs;
+
+        /// The offset of the marker that started this epoch, or -1.
+        long markerOffset = -1;
 
         State(short epoch) {
             this.epoch = epoch;
@@ -129,8 +143,9 @@ public final class ProducerStates {
                         batch.baseOffset(), batch.lastOffset(), batch.timestampMs());
             }
         }
+        var last = state.batches.peekLast();
         var expected =
-                ProducerBatchMetadata.sequenceAfter(state.batches.getLast().lastSequence(), 1);
+                last == null ? 0 : ProducerBatchMetadata.sequenceAfter(last.lastSequence(), 1);
         return baseSequence == expected
                 ? new SequenceCheck.InOrder()
                 : new SequenceCheck.OutOfOrder(expected);
@@ -146,7 +161,7 @@ public final class ProducerStates {
             long producerId, short producerEpoch, ProducerBatchMetadata batch, long nowMs) {
         advanceTo(batch.lastOffset() + 1);
         var state = states.get(producerId);
-        if (state == null || state.epoch != producerEpoch || isExpired(state, nowMs)) {
+        if (state == null || state.epoch != producerEpoch || isExpired(producerId, state, nowMs)) {
             state = new State(producerEpoch);
         }
         states.putLast(producerId, state);
@@ -156,6 +171,98 @@ public final class ProducerStates {
         state.batches.addLast(batch);
         state.lastAppendMs = nowMs;
         evict();
+    }
+
+    /// Like [#append], for a transactional batch. Opens a transaction unless the producer has one.
+    public void appendTransactional(
+            long producerId, short producerEpoch, ProducerBatchMetadata batch, long nowMs) {
+        if (transactions().openTransaction(producerId) == null
+                && unexpiredState(producerId, nowMs).isEmpty()) {
+            // The open transaction must not bring an expired state back.
+            states.remove(producerId);
+        }
+        transactions().onBatch(producerId, producerEpoch, batch.baseOffset());
+        append(producerId, producerEpoch, batch, nowMs);
+    }
+
+    /// Applies a marker that is in the log. It ends the producer's open transaction, if there is
+    /// one, whatever its epoch. It never lowers the producer's epoch.
+    public void appendMarker(EndMarker marker, long offset, long nowMs) {
+        advanceTo(offset + 1);
+        var state = unexpiredState(marker.producerId(), nowMs).orElse(null);
+        if (state == null || state.epoch < marker.epoch()) {
+            state = new State(marker.epoch());
+            state.markerOffset = offset;
+        }
+        state.lastAppendMs = nowMs;
+        states.putLast(marker.producerId(), state);
+        transactions().onMarker(marker, offset);
+        evict();
+    }
+
+    private TransactionStates transactions() {
+        if (transactions == null) {
+            transactions = new TransactionStates(0);
+        }
+        return transactions;
+    }
+
+    /// Returns whether the log has or had a transactional batch or a marker.
+    public boolean hasTransactions() {
+        return transactions != null;
+    }
+
+    /// Returns the transactions that have no marker yet, by ascending first offset.
+    public List<OpenTransaction> openTransactions() {
+        return transactions == null ? List.of() : transactions.openTransactions();
+    }
+
+    /// Returns a producer's open transaction, if it has one.
+    public Optional<OpenTransaction> openTransaction(long producerId) {
+        return transactions == null
+                ? Optional.empty()
+                : Optional.ofNullable(transactions.openTransaction(producerId));
+    }
+
+    /// Returns the aborted transactions as of now.
+    public AbortedIndex aborted() {
+        return transactions == null ? AbortedIndex.EMPTY : transactions.aborted();
+    }
+
+    /// Returns the offset from which [#aborted] is complete. It is at most the log start offset
+    /// that was current when this state was built or last trimmed.
+    public long abortedStartOffset() {
+        return transactions == null ? 0 : transactions.indexStartOffset();
+    }
+
+    /// Returns the last stable offset, and forgets the ended transactions whose markers are below
+    /// the high watermark.
+    public long lastStableOffset(long highWatermark) {
+        if (transactions == null) {
+            return highWatermark;
+        }
+        transactions.onReplicated(highWatermark);
+        return transactions.stableOffset(highWatermark);
+    }
+
+    /// Like [#lastStableOffset], for any limit. Does not change the state.
+    public long stableOffset(long limitOffset) {
+        return transactions == null ? limitOffset : transactions.stableOffset(limitOffset);
+    }
+
+    /// Forgets the aborted transactions that end below the log start offset, which must be durable.
+    public void onLogStartAdvanced(long logStartOffset) {
+        if (transactions != null) {
+            transactions.onLogStartAdvanced(logStartOffset);
+        }
+    }
+
+    /// Forgets the aborted transactions that end below `endOffset`, after compaction has removed
+    /// their records.
+    public void onCompacted(long endOffset) {
+        if (transactions != null) {
+            transactions.onCompacted(endOffset);
+        }
     }
 
     /// Advances [#mapEndOffset] over batches that have no producer ID.
@@ -177,23 +284,30 @@ public final class ProducerStates {
         var active = new ArrayList<ActiveProducer>();
         states.forEach(
                 (producerId, state) -> {
-                    if (!isExpired(state, nowMs)) {
-                        var last = state.batches.getLast();
+                    if (!isExpired(producerId, state, nowMs)) {
+                        var last = state.batches.peekLast();
                         active.add(
                                 new ActiveProducer(
                                         producerId,
                                         state.epoch,
-                                        last.lastSequence(),
-                                        last.timestampMs()));
+                                        last == null ? -1 : last.lastSequence(),
+                                        last == null ? state.lastAppendMs : last.timestampMs(),
+                                        openTransaction(producerId)
+                                                .map(OpenTransaction::firstOffset)
+                                                .orElse(-1L)));
                     }
                 });
         return active;
     }
 
-    /// Returns the last offset of each producer's latest batch.
+    /// Returns the last offset of each producer's latest batch, if its epoch has one.
     public Set<Long> lastOffsets() {
         var offsets = new HashSet<Long>();
-        states.values().forEach(state -> offsets.add(state.batches.getLast().lastOffset()));
+        for (var state : states.values()) {
+            if (!state.batches.isEmpty()) {
+                offsets.add(state.batches.getLast().lastOffset());
+            }
+        }
         return offsets;
     }
 
@@ -212,10 +326,12 @@ public final class ProducerStates {
                             retained.batches.addLast(batch);
                         }
                     }
-                    if (!retained.batches.isEmpty()) {
+                    retained.markerOffset = state.markerOffset < offset ? state.markerOffset : -1;
+                    if (!retained.batches.isEmpty() || retained.markerOffset >= 0) {
                         snapshot.states.put(producerId, retained);
                     }
                 });
+        snapshot.transactions = transactions == null ? null : transactions.snapshotAt(offset);
         return snapshot;
     }
 
@@ -223,9 +339,10 @@ public final class ProducerStates {
     public enum TruncationResult {
         /// The state is correct for the truncated log.
         EXACT,
-        /// All tracked batches of some producer were truncated, so its earlier state is only in the
-        /// log. The caller must replace this state: load a snapshot at or below the new end, or
-        /// start empty at the log start, and replay the batches up to the new end.
+        /// The truncation removed a marker, the first batch of a transaction, or all tracked
+        /// batches of some producer, so the earlier state is only in the log. The caller must
+        /// replace this state: load a snapshot at or below the new end, or start empty at the log
+        /// start, and replay the batches up to the new end.
         REBUILD_NEEDED
     }
 
@@ -235,12 +352,15 @@ public final class ProducerStates {
         if (endOffset >= mapEndOffset) {
             return TruncationResult.EXACT;
         }
+        if (transactions != null && endOffset <= transactions.lastChangeOffset()) {
+            return TruncationResult.REBUILD_NEEDED;
+        }
         mapEndOffset = endOffset;
         var uncertain = false;
         for (var iterator = states.values().iterator(); iterator.hasNext(); ) {
             var state = iterator.next();
             state.batches.removeIf(batch -> batch.lastOffset() >= endOffset);
-            if (state.batches.isEmpty()) {
+            if (state.batches.isEmpty() && state.markerOffset < 0) {
                 iterator.remove();
                 uncertain = true;
             }
@@ -257,23 +377,47 @@ public final class ProducerStates {
     /// | 8 | producer ID |
     /// | 2 | producer epoch |
     /// | 8 | time of the last append, in milliseconds since the Unix epoch |
-    /// | 1 | number of batches, 1 to 5; for each, oldest first: |
+    /// | 8 | version 2 only: offset of the marker that started the epoch, or -1 |
+    /// | 1 | number of batches, 1 to 5, or 0 after such a marker; for each, oldest first: |
     /// | 4, 4 | base sequence, last sequence |
     /// | 8, 8 | base offset, last offset |
     /// | 8 | timestamp, in milliseconds since the Unix epoch |
+    ///
+    /// That is all of version 1, which is written while the log has never had a transaction.
+    /// Version 2 continues:
+    ///
+    /// | size | field |
+    /// |-----:|---|
+    /// | 8 | [#abortedStartOffset] |
+    /// | 8 | last offset at which a transaction began or a marker was written |
+    /// | 4 | number of open transactions; for each, by first offset: |
+    /// | 8, 2, 8 | producer ID, epoch, first offset |
+    /// | 4 | number of ended transactions that may not be replicated; for each: |
+    /// | 8, 8 | first offset, marker offset |
+    /// | … | the [AbortedIndex] |
     public byte[] encodeSnapshot() {
         var bytes = HEADER_BYTES;
         for (var state : states.values()) {
             bytes += PRODUCER_BYTES + state.batches.size() * BATCH_BYTES;
         }
+        if (transactions != null) {
+            bytes += states.size() * Long.BYTES + transactions.encodedBytes();
+        }
         var buffer = ByteBuffer.allocate(bytes);
         buffer.putLong(mapEndOffset).putInt(states.size());
         states.forEach((producerId, state) -> encode(buffer, producerId, state));
-        return ChecksummedFrame.encode(SNAPSHOT_KIND, SNAPSHOT_VERSION, buffer.array());
+        if (transactions != null) {
+            transactions.encode(buffer);
+        }
+        var version = transactions == null ? PLAIN_VERSION : TRANSACTIONS_VERSION;
+        return ChecksummedFrame.encode(SNAPSHOT_KIND, version, buffer.array());
     }
 
-    private static void encode(ByteBuffer buffer, long producerId, State state) {
+    private void encode(ByteBuffer buffer, long producerId, State state) {
         buffer.putLong(producerId).putShort(state.epoch).putLong(state.lastAppendMs);
+        if (transactions != null) {
+            buffer.putLong(state.markerOffset);
+        }
         buffer.put((byte) state.batches.size());
         for (var batch : state.batches) {
             buffer.putInt(batch.baseSequence()).putInt(batch.lastSequence());
@@ -288,16 +432,17 @@ public final class ProducerStates {
     /// @return empty if the snapshot is corrupt or has an unsupported version, in which case the
     ///   caller rebuilds the state from an older snapshot or from the log start
     public static Optional<ProducerStates> decodeSnapshot(byte[] bytes, int maxProducers) {
-        return switch (ChecksummedFrame.decode(SNAPSHOT_KIND, SNAPSHOT_VERSION, bytes)) {
-            case ChecksummedFrame.DecodeResult.Valid(_, var payload) ->
-                    decode(payload, maxProducers);
+        return switch (ChecksummedFrame.decode(SNAPSHOT_KIND, TRANSACTIONS_VERSION, bytes)) {
+            case ChecksummedFrame.DecodeResult.Valid(var version, var payload) ->
+                    decode(payload, version == TRANSACTIONS_VERSION, maxProducers);
             case ChecksummedFrame.DecodeResult.Corrupt _,
                     ChecksummedFrame.DecodeResult.UnsupportedVersion _ ->
                     Optional.empty();
         };
     }
 
-    private static Optional<ProducerStates> decode(ByteBuffer payload, int maxProducers) {
+    private static Optional<ProducerStates> decode(
+            ByteBuffer payload, boolean hasTransactions, int maxProducers) {
         try {
             var result = new ProducerStates(maxProducers, payload.getLong());
             var count = payload.getInt();
@@ -305,15 +450,18 @@ public final class ProducerStates {
                 var producerId = payload.getLong();
                 var state = new State(payload.getShort());
                 state.lastAppendMs = payload.getLong();
+                state.markerOffset = hasTransactions ? payload.getLong() : -1;
                 for (var remaining = payload.get(); remaining > 0; remaining--) {
                     state.batches.addLast(decodeBatch(payload));
                 }
-                if (state.batches.isEmpty() || state.batches.size() > MAX_BATCHES) {
+                if ((state.batches.isEmpty() && state.markerOffset < 0)
+                        || state.batches.size() > MAX_BATCHES) {
                     return Optional.empty();
                 }
                 result.states.put(producerId, state);
-                result.evict();
             }
+            result.transactions = hasTransactions ? TransactionStates.decode(payload) : null;
+            result.evict();
             return payload.hasRemaining() ? Optional.empty() : Optional.of(result);
         } catch (BufferUnderflowException | IllegalArgumentException _) {
             return Optional.empty();
@@ -330,17 +478,27 @@ public final class ProducerStates {
     }
 
     private void evict() {
-        if (states.size() > maxProducers) {
-            states.pollFirstEntry();
+        int excess = states.size() - maxProducers;
+        if (excess <= 0) {
+            return;
+        }
+        excess -= transactions == null ? 0 : transactions.openCount();
+        for (var ids = states.keySet().iterator(); excess > 0 && ids.hasNext(); ) {
+            if (openTransaction(ids.next()).isEmpty()) {
+                ids.remove();
+                excess--;
+            }
         }
     }
 
     private Optional<State> unexpiredState(long producerId, long nowMs) {
         var state = states.get(producerId);
-        return state == null || isExpired(state, nowMs) ? Optional.empty() : Optional.of(state);
+        return state == null || isExpired(producerId, state, nowMs)
+                ? Optional.empty()
+                : Optional.of(state);
     }
 
-    private static boolean isExpired(State state, long nowMs) {
-        return nowMs - state.lastAppendMs >= EXPIRATION_MS;
+    private boolean isExpired(long producerId, State state, long nowMs) {
+        return nowMs - state.lastAppendMs >= EXPIRATION_MS && openTransaction(producerId).isEmpty();
     }
 }

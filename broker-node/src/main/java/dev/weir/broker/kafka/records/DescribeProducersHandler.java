@@ -98,6 +98,7 @@ public final class DescribeProducersHandler
                 .setProducerId(producer.producerId())
                 .setProducerEpoch(producer.epoch())
                 .setCoordinatorEpoch(-1)
+                .setCurrentTxnStartOffset(producer.transactionFirstOffset())
                 .setLastSequence(producer.lastSequence())
                 .setLastTimestamp(producer.lastTimestampMs());
     }
