@@ -187,7 +187,8 @@ public abstract sealed class ClientException extends RuntimeException {
 
     /// A record may or may not have been stored, so sending it again can create a duplicate. An
     /// attempt got no response, and a later one was rejected or could have stored the record twice
-    /// because the broker had lost the producer's state. The reason is `OUTCOME_UNKNOWN`.
+    /// because the broker had lost the producer's state. From [Transactions#run], it means that the
+    /// transaction may or may not have committed. The reason is `OUTCOME_UNKNOWN`.
     public static final class OutcomeUnknown extends ClientException {
 
         public OutcomeUnknown(String message, Throwable cause) {

@@ -59,6 +59,24 @@ public final class ClientMetrics {
         };
     }
 
+    /// Returns a binder for the `weir_producer_*` meters of transactions and their records.
+    ///
+    /// @param tags distinguish these transactions from other producers in the same registry
+    public static MeterBinder of(Transactions transactions, Tags tags) {
+        return registry -> {
+            of(transactions.producer(), tags).bindTo(registry);
+            var meters = new MeterFactory<>(registry, transactions, tags);
+            meters.counter(
+                    "weir_producer_committed_transactions",
+                    "Transactions that were committed.",
+                    Transactions::committedCount);
+            meters.counter(
+                    "weir_producer_aborted_transactions",
+                    "Transactions that were aborted, including those that were then repeated.",
+                    Transactions::abortedCount);
+        };
+    }
+
     /// Returns a binder for a consumer's `weir_consumer_*` meters.
     ///
     /// @param tags distinguish this consumer from others in the same registry

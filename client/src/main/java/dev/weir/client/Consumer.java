@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import dev.weir.api.v1.TransactionOffsets;
 import dev.weir.client.core.GroupTopicPartition;
 
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /// Reads records from topics as a member of a consumer group. Each partition is assigned to one
 /// member at a time, and its records are delivered in order and at least once. Create it with
@@ -59,6 +62,7 @@ public final class Consumer implements AutoCloseable {
     private final ConsumerRebalanceListener listener;
     private final Reader reader;
     private final MembershipManager membership;
+    private final Function<TransactionConfig, Transactions> newTransactions;
 
     /// The partitions that the group has assigned to this consumer.
     private final Map<TopicPartition, GroupTopicPartition> assigned = new LinkedHashMap<>();
@@ -78,6 +82,9 @@ public final class Consumer implements AutoCloseable {
     /// since.
     private @Nullable PolledRecords lastPolled;
 
+    /// Whether automatic commits are configured and [#transform] has not disabled them.
+    private boolean isAutoCommit;
+
     private long commitAtNs;
     private long metricsUpdateAtNs = System.nanoTime();
     private boolean isClosed;
@@ -86,8 +93,11 @@ public final class Consumer implements AutoCloseable {
             ConsumerConfig config,
             ConsumerRebalanceListener listener,
             ConnectionConfig connection,
-            NodeConnections nodes) {
+            NodeConnections nodes,
+            Function<TransactionConfig, Transactions> newTransactions) {
         this.config = config;
+        this.newTransactions = newTransactions;
+        this.isAutoCommit = config.autoCommitInterval() != null;
         this.listener = listener;
         this.reader =
                 new Reader(
@@ -144,7 +154,8 @@ public final class Consumer implements AutoCloseable {
         return nextBatch(System.nanoTime() + timeout.toNanos()).map(this::takeBatch);
     }
 
-    private FetchedBatch takeBatch(FetchedBatch batch) {
+    /// Advances the position past a batch that the reader has returned.
+    FetchedBatch takeBatch(FetchedBatch batch) {
         stats.recordBatch(batch);
         return reader.takeBatch(batch);
     }
@@ -164,7 +175,7 @@ public final class Consumer implements AutoCloseable {
     /// @throws IllegalStateException if automatic commits are disabled
     public void run(RecordHandler handler, int concurrency) {
         requireOpen();
-        if (config.autoCommitInterval() == null) {
+        if (!isAutoCommit) {
             throw new IllegalStateException(
                     "run() requires automatic commits; set autoCommitInterval");
         }
@@ -187,8 +198,93 @@ public final class Consumer implements AutoCloseable {
         lanes.rethrowFailure();
     }
 
-    /// Makes a blocked poll return an empty result, or makes [#run] return. If neither is in
-    /// progress, it applies to the next one that would block. Thread-safe.
+    /// Transforms records exactly once with the default producer settings, as
+    /// [#transform(RecordTransformer, int, ProducerConfig)] does.
+    public void transform(RecordTransformer transformer, int concurrency) {
+        transform(transformer, concurrency, ProducerConfig.DEFAULT);
+    }
+
+    /// Passes records to `transformer` and writes its results exactly once. Blocks until another
+    /// thread calls [#wakeup] or interrupts this thread, and then finishes the current transaction.
+    ///
+    /// The results and the offsets of their input are committed in one transaction, which covers
+    /// all partitions that have records. After an abort, a rebalance or a crash, the transformer
+    /// receives the uncommitted records again, so it should have no side effects. Transient errors
+    /// are retried without a time limit.
+    ///
+    /// The transformer runs on virtual threads and receives the batches of each partition one at a
+    /// time, in order. This method disables automatic commits for the rest of the consumer's life.
+    /// It needs no transactional id, and no permission beyond those for the group and the topics.
+    ///
+    /// @param concurrency the maximum number of concurrent transformer calls
+    /// @param producer the settings for writing the results; must be idempotent with [Acks#ALL]
+    /// @throws RuntimeException if the transformer throws it. The results of earlier batches are
+    ///   committed, and the next call starts with the records that failed.
+    /// @throws ClientException as for [#poll], or if a result is rejected permanently
+    public void transform(RecordTransformer transformer, int concurrency, ProducerConfig producer) {
+        requireOpen();
+        Supplier<TransactionConfig> withNewId =
+                () -> TransactionConfig.forGroup(config.groupId()).withProducer(producer);
+        var unused = withNewId.get(); // Validates the settings before anything changes.
+        var pipeline =
+                new TransformPipeline(
+                        this,
+                        new TransformQueue(reader.decoder(), transformer, concurrency),
+                        () -> newTransactions.apply(withNewId.get()));
+        try (pipeline) {
+            endPlainCommits();
+            progress = pipeline;
+            while (!isWakeupRequested.getAndSet(false) && !Thread.currentThread().isInterrupted()) {
+                pipeline.runOnce(reader, runDueTasks(System.nanoTime() + IDLE_NS));
+            }
+        } finally {
+            progress = reader::position;
+        }
+    }
+
+    /// Commits earlier polls and disables automatic commits. Afterwards, no commit is in flight
+    /// that could overwrite a transaction's offsets.
+    private void endPlainCommits() {
+        maybeAutoCommit();
+        isAutoCommit = false;
+        try {
+            await(membership.commit(Map.of()));
+        } catch (ClientException e) {
+            // A commit that timed out may still arrive. The group rejects it from a former member.
+            rejoin(e);
+        }
+    }
+
+    /// Returns the message that commits offsets in a transaction on behalf of this member.
+    ///
+    /// @throws ClientException `FENCED_MEMBER_EPOCH` if a partition is not assigned, or was lost
+    /// @throws IllegalStateException if automatic commits are enabled
+    TransactionOffsets transactionOffsets(Map<TopicPartition, Long> offsets) {
+        requireOpen();
+        if (isAutoCommit) {
+            throw new IllegalStateException(
+                    "automatic commits would bypass the transaction; configure the consumer with"
+                            + " manualCommit()");
+        }
+        var unassigned = unassigned(offsets);
+        if (!unassigned.isEmpty()) {
+            throw GroupMemberMessages.fenced(unassigned);
+        }
+        var groupOffsets = groupOffsets(offsets);
+        var member = membership.prepareTransactionalCommit(groupOffsets.keySet());
+        if (member == null) {
+            throw GroupMemberMessages.fenced(List.copyOf(offsets.keySet()));
+        }
+        return GroupMemberMessages.transactionOffsets(config.groupId(), member, groupOffsets);
+    }
+
+    /// Gives up all partitions, to resume at the group's committed offsets as a new member.
+    void rejoin(ClientException cause) {
+        membership.rejoin(cause);
+    }
+
+    /// Makes a blocked poll return an empty result, or makes [#run] or [#transform] return. If none
+    /// is in progress, it applies to the next one that would block. Thread-safe.
     public void wakeup() {
         isWakeupRequested.set(true);
         reader.wakeup();
@@ -235,14 +331,21 @@ public final class Consumer implements AutoCloseable {
     public CompletableFuture<Void> commitAsync(Map<TopicPartition, Long> offsets) {
         requireOpen();
         lastPolled = null;
-        var unassigned =
-                offsets.keySet().stream().filter(each -> !assigned.containsKey(each)).toList();
+        var unassigned = unassigned(offsets);
         if (!unassigned.isEmpty()) {
             return CompletableFuture.failedFuture(GroupMemberMessages.fenced(unassigned));
         }
+        return membership.commit(groupOffsets(offsets));
+    }
+
+    private List<TopicPartition> unassigned(Map<TopicPartition, Long> offsets) {
+        return offsets.keySet().stream().filter(each -> !assigned.containsKey(each)).toList();
+    }
+
+    private Map<GroupTopicPartition, Long> groupOffsets(Map<TopicPartition, Long> offsets) {
         var groupOffsets = new LinkedHashMap<GroupTopicPartition, Long>();
         offsets.forEach((partition, offset) -> groupOffsets.put(groupPartition(partition), offset));
-        return membership.commit(groupOffsets);
+        return groupOffsets;
     }
 
     /// Returns an unmodifiable snapshot of the assigned partitions, including paused ones. The
@@ -342,7 +445,6 @@ public final class Consumer implements AutoCloseable {
             return true;
         }
         notifyListener("onPartitionsRevoked", assigned.keySet(), listener::onPartitionsRevoked);
-        boolean isAutoCommit = config.autoCommitInterval() != null;
         var last = membership.commit(isAutoCommit ? finalPositions() : Map.of());
         isClosed = true;
         reader.close();
@@ -370,6 +472,13 @@ public final class Consumer implements AutoCloseable {
     /// Returns the next batch, or empty at the deadline or when other work, such as a commit or an
     /// assignment change, is due.
     private Optional<FetchedBatch> tryNextBatch(long deadlineNs) {
+        return reader.nextBatch(runDueTasks(deadlineNs));
+    }
+
+    /// Applies assignment changes, commits and updates the metrics.
+    ///
+    /// @return the time at which the next task is due, or `deadlineNs` if that is earlier
+    private long runDueTasks(long deadlineNs) {
         if (membership.isChanged()) {
             applyAssignmentChange();
         }
@@ -386,7 +495,7 @@ public final class Consumer implements AutoCloseable {
             metricsUpdateAtNs = nowNs + METRICS_INTERVAL_NS;
         }
         long nextTaskAtNs = commitAtNs - metricsUpdateAtNs < 0 ? commitAtNs : metricsUpdateAtNs;
-        return reader.nextBatch(nextTaskAtNs - deadlineNs < 0 ? nextTaskAtNs : deadlineNs);
+        return nextTaskAtNs - deadlineNs < 0 ? nextTaskAtNs : deadlineNs;
     }
 
     private void updateMetrics() {
@@ -411,7 +520,7 @@ public final class Consumer implements AutoCloseable {
             var topicPartitions = topicPartitions(change.revoked());
             progress.drain(topicPartitions);
             notifyListener("onPartitionsRevoked", topicPartitions, listener::onPartitionsRevoked);
-            if (config.autoCommitInterval() != null) {
+            if (isAutoCommit) {
                 logFailure(membership.commit(positions(topicPartitions)));
             }
             topicPartitions.forEach(this::stopPartition);
@@ -471,7 +580,7 @@ public final class Consumer implements AutoCloseable {
     }
 
     private void maybeAutoCommit() {
-        if (config.autoCommitInterval() != null) {
+        if (isAutoCommit) {
             logFailure(membership.commit(positions(assigned.keySet())));
         }
     }

@@ -10,6 +10,7 @@ import dev.weir.api.v1.JoinRequest;
 import dev.weir.api.v1.MemberCommit;
 import dev.weir.api.v1.Subscription;
 import dev.weir.api.v1.TopicRef;
+import dev.weir.api.v1.TransactionOffsets;
 import dev.weir.client.core.CommitOutcome;
 import dev.weir.client.core.GroupMemberEffect;
 import dev.weir.client.core.GroupTopicPartition;
@@ -70,14 +71,32 @@ final class GroupMemberMessages {
                         .setRequestId(commit.requestId())
                         .setMemberEpoch(commit.epoch());
         commit.offsets()
-                .forEach(
-                        (partition, offset) ->
-                                message.addOffsets(
-                                        GroupOffset.newBuilder()
-                                                .setTopic(topicRef(partition))
-                                                .setPartition(partition.partition())
-                                                .setOffset(offset)));
+                .forEach((partition, offset) -> message.addOffsets(offset(partition, offset)));
         return JoinRequest.newBuilder().setCommit(message).build();
+    }
+
+    static TransactionOffsets transactionOffsets(
+            String group, MemberAssignment member, Map<GroupTopicPartition, Long> offsets) {
+        var message =
+                TransactionOffsets.newBuilder()
+                        .setGroup(group)
+                        .setMemberId(member.memberId())
+                        .setMemberEpoch(member.epoch());
+        offsets.forEach((partition, offset) -> message.addOffsets(offset(partition, offset)));
+        return message.build();
+    }
+
+    private static GroupOffset offset(GroupTopicPartition partition, long offset) {
+        return GroupOffset.newBuilder()
+                .setTopic(topicRef(partition))
+                .setPartition(partition.partition())
+                .setOffset(offset)
+                .build();
+    }
+
+    /// Returns whether offsets were rejected because the member does not own their partitions.
+    static boolean isNotOwner(ClientException failure) {
+        return isRemoved(failure) || failure.reason().equals(FENCED);
     }
 
     static MemberAssignment assignment(Assignment assignment) {

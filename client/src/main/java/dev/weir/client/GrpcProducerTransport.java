@@ -45,6 +45,7 @@ final class GrpcProducerTransport implements SenderLoop.Transport {
     private final NodeConnections nodes;
     private final Duration requestTimeout;
     private final dev.weir.api.v1.Acks acks;
+    private final String transactionalId;
     private final Listener listener;
     private final Map<Long, ProduceStreamCall> streams = new HashMap<>();
     private final LeaderEpochTracker epochs = new LeaderEpochTracker();
@@ -73,8 +74,14 @@ final class GrpcProducerTransport implements SenderLoop.Transport {
         boolean tryRemoveTopic(String topic);
     }
 
+    /// @param transactionalId empty if the producer is not transactional
     GrpcProducerTransport(
-            NodeConnections nodes, Duration requestTimeout, Acks acks, Listener listener) {
+            NodeConnections nodes,
+            Duration requestTimeout,
+            Acks acks,
+            String transactionalId,
+            Listener listener) {
+        this.transactionalId = transactionalId;
         this.nodes = nodes;
         this.requestTimeout = requestTimeout;
         this.listener = listener;
@@ -95,6 +102,7 @@ final class GrpcProducerTransport implements SenderLoop.Transport {
                         .setTopic(ProtoConverter.topicRef(send.partition().topic()))
                         .setPartition(send.partition().partition())
                         .setAcks(acks)
+                        .setTransactionalId(transactionalId)
                         .setTopicPartitions(listener.partitionCount(send.partition().topic()))
                         // No copy is needed: the array is not modified until the batch completes.
                         .setRecordBatch(UnsafeByteOperations.unsafeWrap(batch))

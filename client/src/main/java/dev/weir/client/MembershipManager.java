@@ -12,6 +12,7 @@ import dev.weir.client.core.AssignmentChange;
 import dev.weir.client.core.GroupMemberCore;
 import dev.weir.client.core.GroupMemberEffect;
 import dev.weir.client.core.GroupTopicPartition;
+import dev.weir.client.core.MemberAssignment;
 import dev.weir.client.core.MembershipEndReason;
 
 import io.grpc.stub.ClientCallStreamObserver;
@@ -113,6 +114,18 @@ final class MembershipManager {
         var commit = new CompletableFuture<Void>();
         step((core, nowNs) -> core.commit(offsets, commit, nowNs));
         return commit;
+    }
+
+    /// See [GroupMemberCore#prepareTransactionalCommit].
+    synchronized @Nullable MemberAssignment prepareTransactionalCommit(
+            Set<GroupTopicPartition> partitions) {
+        return member.prepareTransactionalCommit(partitions);
+    }
+
+    /// See [GroupMemberCore#rejoin].
+    void rejoin(ClientException cause) {
+        step((core, nowNs) -> core.rejoin(cause, nowNs));
+        events.add((ignored, alsoIgnored) -> List.of()); // Wakes the background thread.
     }
 
     /// Ends the membership. Pending commits fail.

@@ -5,6 +5,7 @@ import dev.weir.api.v1.TopicPartitions;
 import dev.weir.client.core.PartitionAccumulator;
 import dev.weir.client.core.ProducerCore;
 import dev.weir.client.core.ProducerEffect;
+import dev.weir.client.core.ProducerIdAndEpoch;
 import dev.weir.record.RecordBatchBuilder;
 
 import org.jspecify.annotations.Nullable;
@@ -57,7 +58,12 @@ public final class Producer implements AutoCloseable {
     private volatile boolean isClosed;
 
     /// @param connections owned by the producer, which closes them
-    Producer(ProducerConfig config, ConnectionConfig connection, ProducerConnections connections) {
+    /// @param transactionalId empty, unless the producer belongs to a [Transactions]
+    Producer(
+            ProducerConfig config,
+            ConnectionConfig connection,
+            ProducerConnections connections,
+            String transactionalId) {
         var nodes = connections.nodes();
         this.config = config;
         this.rpc = new RetryingRpcClient(nodes, atLeastOneMs(config.maxBlock()));
@@ -65,7 +71,11 @@ public final class Producer implements AutoCloseable {
         this.bufferPool = new BufferPool(config.bufferMemoryBytes());
         this.transport =
                 new GrpcProducerTransport(
-                        nodes, connection.requestTimeout(), config.acks(), new TopicListener());
+                        nodes,
+                        connection.requestTimeout(),
+                        config.acks(),
+                        transactionalId,
+                        new TopicListener());
         this.batching =
                 new PartitionAccumulator.Settings(
                         config.compression(),
@@ -73,14 +83,17 @@ public final class Producer implements AutoCloseable {
                         config.linger().toNanos(),
                         config.deliveryTimeout().toNanos());
         boolean expectsResponse = config.acks() != Acks.NONE;
-        var core =
-                new ProducerCore<SendCallback>(
-                        new ProducerCore.Settings(
-                                config.idempotent(),
-                                expectsResponse,
-                                config.idempotent() ? MAX_IN_FLIGHT : MAX_IN_FLIGHT_NON_IDEMPOTENT,
-                                connection.requestTimeout().toNanos(),
-                                ThreadLocalRandom.current().nextLong()));
+        var settings =
+                new ProducerCore.Settings(
+                        config.idempotent(),
+                        expectsResponse,
+                        config.idempotent() ? MAX_IN_FLIGHT : MAX_IN_FLIGHT_NON_IDEMPOTENT,
+                        connection.requestTimeout().toNanos(),
+                        ThreadLocalRandom.current().nextLong());
+        ProducerCore<SendCallback> core =
+                transactionalId.isEmpty()
+                        ? new ProducerCore<>(settings)
+                        : ProducerCore.transactional(settings);
         this.connections = connections;
         this.sender =
                 new SenderLoop(
@@ -235,6 +248,16 @@ public final class Producer implements AutoCloseable {
     /// partitions were last acknowledged, including when a node is only slow.
     public Optional<ClientException> lastFailure() {
         return Optional.ofNullable(sender.lastFailure());
+    }
+
+    /// See [ProducerCore#onTransactionBegun]. Applies to all records that are sent after this call.
+    void beginTransaction(ProducerIdAndEpoch identity) {
+        sender.post((core, nowNs) -> core.onTransactionBegun(identity, nowNs));
+    }
+
+    /// See [ProducerCore#onTransactionFailed]. Does not wait.
+    void failTransaction(ClientException cause) {
+        sender.post((core, nowNs) -> core.onTransactionFailed(cause));
     }
 
     /// Returns the buffer memory held by unacknowledged records, in bytes.

@@ -223,9 +223,7 @@ final class SenderLoop {
     /// Runs one iteration and returns the `System.nanoTime()` at which the next one is due if no
     /// event arrives earlier.
     private long runOnce(long nowNs) {
-        for (var event = events.poll(); event != null; event = events.poll()) {
-            perform(event.on(core, nowNs));
-        }
+        applyEvents(nowNs);
         long tickNs = core.isWaiting() || bufferPool.hasWaiters() ? FAST_TICK_NS : TICK_NS;
         if (nowNs - lastTickNs >= tickNs) {
             lastTickNs = nowNs;
@@ -245,6 +243,12 @@ final class SenderLoop {
             }
         }
         return wakeAtNs;
+    }
+
+    private void applyEvents(long nowNs) {
+        for (var event = events.poll(); event != null; event = events.poll()) {
+            perform(event.on(core, nowNs));
+        }
     }
 
     /// Passes the partition's ready batches to the core and fails its expired ones.
@@ -285,6 +289,8 @@ final class SenderLoop {
                         batch,
                         new BatchFailure.TimedOut(false, core.lastFailure(partition.id)));
             } else {
+                // The batch may belong to a transaction that began during this iteration.
+                applyEvents(nowNs);
                 perform(core.onBatch(partition.id, batch, nowNs));
             }
         }

@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /// The entry point of the Java client. It manages the connections to one cluster and creates
-/// [Producer], [Consumer], [Reader] and [Admin] instances.
+/// [Producer], [Transactions], [Consumer], [Reader] and [Admin] instances.
 ///
 /// Connections are opened on first use. Consumers, readers and admin clients share them, and each
 /// producer has its own. Close producers, consumers and readers before the client; otherwise a
@@ -73,7 +73,36 @@ public final class WeirClient implements AutoCloseable {
     /// Creates a producer with its own sender thread and, unless the client uses
     /// [#withChannelFactory], its own connections. The caller must close it.
     public Producer producer(ProducerConfig producerConfig) {
-        return new Producer(producerConfig, config, producerConnections.apply(nodes));
+        return new Producer(producerConfig, config, producerConnections.apply(nodes), "");
+    }
+
+    /// Starts an instance of a transactional application with the default settings, as
+    /// [#transactions(TransactionConfig)] does.
+    ///
+    /// @param transactionalId see [TransactionConfig#transactionalId]
+    public Transactions transactions(String transactionalId) {
+        return transactions(TransactionConfig.of(transactionalId));
+    }
+
+    /// Starts an instance of a transactional application. This fences earlier instances with the
+    /// same transactional id, aborts their open transaction, and blocks until readers can see
+    /// everything that they committed. The caller must close the result.
+    ///
+    /// @throws ClientException if the cluster rejects the start, or does not complete it within the
+    ///   request timeout
+    public Transactions transactions(TransactionConfig transactionConfig) {
+        var transactions = newTransactions(transactionConfig);
+        try {
+            transactions.start();
+            return transactions;
+        } catch (RuntimeException e) {
+            transactions.close();
+            throw e;
+        }
+    }
+
+    private Transactions newTransactions(TransactionConfig transactionConfig) {
+        return new Transactions(transactionConfig, config, producerConnections.apply(nodes));
     }
 
     /// Creates a reader with no assigned partitions. The caller must close it.
@@ -90,7 +119,7 @@ public final class WeirClient implements AutoCloseable {
     /// Like [#consumer(ConsumerConfig)], with a listener that is notified when partitions are
     /// assigned, revoked or lost.
     public Consumer consumer(ConsumerConfig consumerConfig, ConsumerRebalanceListener listener) {
-        return new Consumer(consumerConfig, listener, config, nodes);
+        return new Consumer(consumerConfig, listener, config, nodes, this::newTransactions);
     }
 
     /// Creates a writer for batches that are copied from another log and keep their offsets. The

@@ -278,6 +278,31 @@ public final class GroupMemberCore<C> {
         return advance(nowNs);
     }
 
+    /// Prepares an offset commit that a transaction sends instead of this member.
+    ///
+    /// @return the assignment whose member ID and epoch the commit must name, or `null` if the
+    ///   consumer has lost its partitions. A new membership must never vouch for records that were
+    ///   read under the previous one.
+    public @Nullable MemberAssignment prepareTransactionalCommit(
+            Set<GroupTopicPartition> partitions) {
+        commits.forget(partitions);
+        return lostCause == null ? latestAssignment : null;
+    }
+
+    /// Gives up all partitions and joins as a new member, whose assignment has the committed
+    /// offsets. Used when the consumer cannot tell whether a transaction has committed its offsets.
+    public List<GroupMemberEffect<C>> rejoin(RuntimeException cause, long nowNs) {
+        if (isJoined) {
+            effects.add(new GroupMemberEffect.Leave<>());
+        }
+        if (isOpen) {
+            return onStreamEnded(streamId, new MembershipEndReason.Removed(cause), nowNs);
+        }
+        loseAssignment(cause);
+        recordAbandonedJoin(nowNs);
+        return drain();
+    }
+
     /// Stops the member from opening further streams.
     ///
     /// @param isPermanent whether to leave the group, so that the partitions are reassigned

@@ -162,6 +162,11 @@ final class OffsetCommitManager<C> {
         committed.keySet().retainAll(assigned);
     }
 
+    /// Discards the cached offsets of partitions that a transaction may commit.
+    void forget(Set<GroupTopicPartition> partitions) {
+        committed.keySet().removeAll(partitions);
+    }
+
     /// Returns a partition's latest offset, whether queued, in flight or committed, or empty if it
     /// is unknown.
     OptionalLong offsetOf(GroupTopicPartition partition) {

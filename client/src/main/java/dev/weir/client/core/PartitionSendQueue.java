@@ -283,6 +283,26 @@ final class PartitionSendQueue<C> {
         }
     }
 
+    /// Returns the error for the batches that cannot be sent without a new identity.
+    RuntimeException gapCause() {
+        var first = unresolved.peek();
+        return first != null && first.lastCause != null
+                ? first.lastCause
+                : new IllegalStateException("an earlier batch for " + id + " failed");
+    }
+
+    /// Forgets all batches, including those in flight, and the sequence. The caller must ignore
+    /// their responses and continue with a new identity.
+    void clear() {
+        unresolved.clear();
+        identity = null;
+        inFlight = 0;
+        isDraining = false;
+        hasGap = false;
+        needsIdentity = false;
+        isBackingOff = false;
+    }
+
     private void removeCompleted() {
         for (var first = unresolved.peek();
                 first != null && first.isDone;

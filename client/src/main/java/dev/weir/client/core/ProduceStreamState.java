@@ -156,6 +156,11 @@ final class ProduceStreamState<C> {
         inFlight.remove(requestId);
     }
 
+    /// Like [#abandon], for all requests.
+    void abandonAll() {
+        inFlight.clear();
+    }
+
     /// Returns whether opening the stream, or its oldest request, has taken longer than
     /// `timeoutNs`. A request does not time out while the node reports that it throttles the
     /// stream.

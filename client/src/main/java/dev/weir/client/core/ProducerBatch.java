@@ -28,6 +28,7 @@ public final class ProducerBatch<C> {
     private final long flushEpoch;
     private final List<C> callbacks = new ArrayList<>();
     private byte[] buffer;
+    private boolean isTransactional;
     private @Nullable ByteBuffer bytes;
 
     /// Creates an empty batch.
@@ -68,6 +69,11 @@ public final class ProducerBatch<C> {
         return builder.moveTo(larger);
     }
 
+    /// Sets the transactional attribute. The batch must not be sealed yet.
+    void markTransactional() {
+        isTransactional = true;
+    }
+
     /// Writes the producer ID, epoch and base sequence into the batch. The first call seals the
     /// batch.
     ///
@@ -76,6 +82,9 @@ public final class ProducerBatch<C> {
         if (bytes == null) {
             if (identity != null) {
                 builder.producer(identity.producerId(), identity.producerEpoch(), baseSequence);
+            }
+            if (isTransactional) {
+                builder.transactional();
             }
             bytes = builder.build();
         } else if (identity != null) {

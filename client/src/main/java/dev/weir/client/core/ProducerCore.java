@@ -20,6 +20,9 @@ import java.util.Set;
 /// returned effects in order. [PartitionSendQueue] implements ordering and sequence numbers, and
 /// [ProduceStreamState] tracks the flow-control credit of the single stream to each node.
 ///
+/// A [transactional][#transactional] core gets a new identity from its caller for each transaction
+/// and never requests one. A gap in a partition's sequence therefore fails its batches.
+///
 /// Not thread-safe.
 ///
 /// @param <C> the type of a record's completion callback
@@ -44,6 +47,7 @@ public final class ProducerCore<C> {
             long seed) {}
 
     private final Settings settings;
+    private final boolean isTransactional;
     private final Map<TopicPartition, PartitionSendQueue<C>> partitions = new LinkedHashMap<>();
     private final LeaderLookupThrottle lookups;
     private final ProducerIdManager identity;
@@ -52,6 +56,8 @@ public final class ProducerCore<C> {
     private final List<ProducerEffect<C>> effects = new ArrayList<>();
     private final Set<PartitionSendQueue<C>> active = new LinkedHashSet<>();
     private final Map<String, TopicSize> sizes = new HashMap<>();
+
+    /// The error that fails every batch: permanently, or until the next transaction begins.
     private @Nullable RuntimeException fatalError;
 
     /// A topic's current partition count.
@@ -61,7 +67,19 @@ public final class ProducerCore<C> {
 
     /// Creates a core that has no leaders, streams or producer ID yet.
     public ProducerCore(Settings settings) {
+        this(settings, false);
+    }
+
+    /// Creates a core that sends transactional batches, starting with [#onTransactionBegun].
+    ///
+    /// @param settings must be idempotent and expect responses
+    public static <C> ProducerCore<C> transactional(Settings settings) {
+        return new ProducerCore<>(settings, true);
+    }
+
+    private ProducerCore(Settings settings, boolean isTransactional) {
         this.settings = settings;
+        this.isTransactional = isTransactional;
         this.lookups = new LeaderLookupThrottle(settings.seed());
         this.identity = new ProducerIdManager(RetryBackoff.forStreams(settings.seed()));
         this.completions = new BatchCompletionHandler<>(identity, effects);
@@ -114,6 +132,9 @@ public final class ProducerCore<C> {
                     new ProducerEffect.Failed<>(
                             partition, batch, new BatchFailure.Rejected(fatalError)));
             return drainEffects();
+        }
+        if (isTransactional) {
+            batch.markTransactional();
         }
         var queue = partition(partition);
         queue.add(batch);
@@ -287,6 +308,20 @@ public final class ProducerCore<C> {
         return drainEffects();
     }
 
+    /// Begins a transaction. Its batches carry `newIdentity` and start at sequence number 0 in each
+    /// partition. Every batch of the previous transaction must have been delivered or failed.
+    public List<ProducerEffect<C>> onTransactionBegun(ProducerIdAndEpoch newIdentity, long nowNs) {
+        fatalError = null;
+        return onIdentity(newIdentity, nowNs);
+    }
+
+    /// Fails the pending batches of the current transaction, and all further batches until the next
+    /// one begins. Requests in flight are not awaited: the abort covers those that are stored.
+    public List<ProducerEffect<C>> onTransactionFailed(RuntimeException cause) {
+        fail(cause);
+        return drainEffects();
+    }
+
     /// Fails all pending batches and closes all streams.
     public List<ProducerEffect<C>> onClosed(RuntimeException cause) {
         fail(cause);
@@ -347,6 +382,8 @@ public final class ProducerCore<C> {
                 completions.failAll(queue, fatalError);
             } else if (removalCause != null) {
                 completions.displaceAll(queue, removalCause);
+            } else if (isTransactional && lacksIdentity(queue)) {
+                fail(queue.gapCause());
             } else {
                 sendPending(queue, nowNs);
             }
@@ -427,6 +464,10 @@ public final class ProducerCore<C> {
         fatalError = cause;
         for (var queue : List.copyOf(active)) {
             completions.failAll(queue, cause);
+        }
+        if (isTransactional) {
+            streams.all().forEach(ProduceStreamState::abandonAll);
+            partitions.values().forEach(PartitionSendQueue::clear);
         }
     }
 

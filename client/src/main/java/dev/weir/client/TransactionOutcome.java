@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.client;
+
+import java.util.Set;
+
+/// The result of one attempt to run a transaction.
+sealed interface TransactionOutcome {
+
+    /// The decision to commit is on stable storage.
+    record Committed() implements TransactionOutcome {}
+
+    /// The transaction has not committed and never will.
+    ///
+    /// @param isTransient whether a new transaction with the same contents may succeed
+    record Aborted(ClientException cause, boolean isTransient) implements TransactionOutcome {
+
+        /// Errors that are final for a batch or an epoch, but not for the next transaction. A
+        /// partition also reports `PRODUCER_FENCED` after a timeout, so only the coordinator can
+        /// tell that another instance has started.
+        private static final Set<String> TRANSIENT_REASONS =
+                Set.of(
+                        "DELIVERY_TIMEOUT",
+                        "MEMORY_EXHAUSTED",
+                        "OUTCOME_UNKNOWN",
+                        "OUT_OF_ORDER_SEQUENCE",
+                        "PRODUCER_FENCED",
+                        "TRANSACTION_ABORTED",
+                        "UNKNOWN_PRODUCER_ID",
+                        "UNKNOWN_TRANSACTIONAL_ID");
+
+        /// Classifies the failure of a part of the transaction, such as a write.
+        static Aborted of(ClientException cause) {
+            return new Aborted(
+                    cause,
+                    GrpcErrorMapper.isRetriable(cause)
+                            || TRANSIENT_REASONS.contains(cause.reason()));
+        }
+    }
+
+    /// A commit was sent, and its result could not be determined.
+    record Unknown(ClientException cause) implements TransactionOutcome {}
+}
