@@ -135,7 +135,7 @@ class FetchPathTest {
                     readStacks.addAll(stack());
                     if (!((FetchParams) arguments[0]).waitForData()) {
                         ((FetchListener) arguments[1])
-                                .onOutcome(new FetchOutcome.Data(slice, 1, 0, 0));
+                                .onOutcome(new FetchOutcome.Data(slice, 1, 1, 0, 0, List.of()));
                     }
                     return (PendingFetch) () -> true;
                 });

@@ -83,8 +83,8 @@ final class ClusterMutations {
                                     "a follower serves uncommitted records",
                                     "D",
                                     "ReplicaStateSnapshot",
-                                    "? new FetchDecision.Read(highWatermark)\n"
-                                            + "                : new FetchDecision.Wait();",
+                                    "? new FetchDecision.Read(endOffset) : new"
+                                            + " FetchDecision.Wait();",
                                     "? new FetchDecision.Read(logEndOffset) : new"
                                             + " FetchDecision.Wait();")
                             .withLikelySeed(4),
@@ -98,8 +98,8 @@ final class ClusterMutations {
                             "serves uncommitted records",
                             "D",
                             "ReplicaStateSnapshot",
-                            "if (offset < highWatermark) {\n"
-                                    + "            return new FetchDecision.Read(highWatermark);",
+                            "if (offset < endOffset) {\n"
+                                    + "            return new FetchDecision.Read(endOffset);",
                             "if (offset < logEndOffset) {\n"
                                     + "            return new FetchDecision.Read(logEndOffset);"),
                     inController(

@@ -107,7 +107,7 @@ final class SimOffsetsLog {
         }
         isReplaying = true;
         return new ListOffsetsOutcome.Found(
-                highWatermark, OptionalLong.empty(), epoch, 0, highWatermark);
+                highWatermark, OptionalLong.empty(), epoch, 0, highWatermark, highWatermark);
     }
 
     /// Reads a random number of the committed entries from an offset, so that events and
@@ -124,7 +124,7 @@ final class SimOffsetsLog {
         int to = Math.min(committed, from + 1 + engine.nextInt(2 * (committed - from)));
         isReplaying = to < committed;
         var slice = SimOffsetsReplica.slice(fromOffset, entries.subList(from, to));
-        var data = new FetchOutcome.Data(slice, highWatermark, 0, epoch);
+        var data = new FetchOutcome.Data(slice, highWatermark, highWatermark, 0, epoch, List.of());
         engine.scheduleOn(node, 1 + engine.nextInt(15), "read log", () -> listener.onOutcome(data));
     }
 

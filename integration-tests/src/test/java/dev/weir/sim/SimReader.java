@@ -6,6 +6,7 @@ import dev.weir.record.RecordBatches;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
 import dev.weir.replica.ListOffsetsOutcome;
+import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.shell.LocalPartition;
 
@@ -132,7 +133,7 @@ final class SimReader {
         var epoch = epochSeen < 0 ? OptionalInt.empty() : OptionalInt.of(epochSeen);
         if (isLatest) {
             local.listOffsets(
-                    new OffsetQuery.Latest(),
+                    new OffsetQuery.Latest(IsolationLevel.READ_COMMITTED),
                     epoch,
                     outcome ->
                             simulation.sendResponse(
@@ -141,7 +142,13 @@ final class SimReader {
             var waits = engine.nextInt(2) == 0;
             long sentMs = engine.nowMs();
             local.fetch(
-                    new FetchParams(position(), 2_000, epoch, waits, fromFollower),
+                    new FetchParams(
+                            position(),
+                            2_000,
+                            epoch,
+                            waits,
+                            fromFollower,
+                            IsolationLevel.READ_COMMITTED),
                     outcome -> {
                         if (outcome instanceof FetchOutcome.Data
                                 && local.status().leaderId() != node.id()) {
@@ -159,7 +166,7 @@ final class SimReader {
     private void checkFutureEpochIsRejected(SimNode node, LocalPartition local) {
         var future = OptionalInt.of(local.status().leaderEpoch() + 1);
         local.listOffsets(
-                new OffsetQuery.Latest(),
+                new OffsetQuery.Latest(IsolationLevel.READ_COMMITTED),
                 future,
                 outcome -> {
                     simulation.counters().staleEpochRejections++;
@@ -208,7 +215,7 @@ final class SimReader {
     /// Runs on the node: copies and releases the fetched bytes, then sends the response.
     private void onFetchOutcome(SimNode node, FetchOutcome outcome, long id) {
         switch (outcome) {
-            case FetchOutcome.Data(var slice, var highWatermark, _, var epoch) -> {
+            case FetchOutcome.Data(var slice, var highWatermark, _, _, var epoch, _) -> {
                 var source = slice.buffer();
                 var bytes = new byte[source.remaining()];
                 source.get(bytes);

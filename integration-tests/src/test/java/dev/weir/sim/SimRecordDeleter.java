@@ -7,6 +7,7 @@ import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.replica.ListOffsetsOutcome;
+import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
 
 import java.util.Map;
@@ -46,7 +47,7 @@ final class SimRecordDeleter {
         int partition = random.nextInt(simulation.plan().partitions());
         listOffsets(
                 partition,
-                new OffsetQuery.Latest(),
+                new OffsetQuery.Latest(IsolationLevel.READ_COMMITTED),
                 found -> {
                     long start = found.logStartOffset();
                     long end = start + random.nextLong(found.highWatermark() - start + 1);

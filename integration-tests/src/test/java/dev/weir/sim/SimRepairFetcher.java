@@ -4,6 +4,7 @@ package dev.weir.sim;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
+import dev.weir.replica.core.IsolationLevel;
 
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -24,7 +25,12 @@ final class SimRepairFetcher {
     private static final int DEADLINE_MS = 2_000;
     private static final int CACHE_TTL_MS = 1_000;
 
-    private record Request(int fromNode, TopicIdPartition partition, long offset, int maxBytes) {}
+    private record Request(
+            int fromNode,
+            TopicIdPartition partition,
+            long offset,
+            int maxBytes,
+            IsolationLevel isolation) {}
 
     private record CachedResponse(long atMs, CompletableFuture<ByteBuffer> bytes) {}
 
@@ -60,8 +66,12 @@ final class SimRepairFetcher {
     }
 
     CompletableFuture<ByteBuffer> read(
-            int fromNode, TopicIdPartition partition, long offset, int maxBytes) {
-        var request = new Request(fromNode, partition, offset, maxBytes);
+            int fromNode,
+            TopicIdPartition partition,
+            long offset,
+            int maxBytes,
+            IsolationLevel isolation) {
+        var request = new Request(fromNode, partition, offset, maxBytes, isolation);
         if (!isRepairing) {
             simulation.counters().repairReads++;
             return fetch(request);
@@ -115,13 +125,14 @@ final class SimRepairFetcher {
                                                 request.maxBytes(),
                                                 OptionalInt.empty(),
                                                 false,
-                                                true),
+                                                true,
+                                                request.isolation()),
                                         outcome -> send(from, outcome, response)));
     }
 
     private void send(SimNode from, FetchOutcome outcome, CompletableFuture<ByteBuffer> response) {
         Runnable arrival;
-        if (outcome instanceof FetchOutcome.Data(var slice, _, _, _)) {
+        if (outcome instanceof FetchOutcome.Data(var slice, _, _, _, _, _)) {
             var source = slice.buffer();
             var bytes = ByteBuffer.allocate(source.remaining()).put(source).flip();
             slice.release();

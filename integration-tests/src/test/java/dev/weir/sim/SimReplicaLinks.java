@@ -3,6 +3,7 @@ package dev.weir.sim;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.ReplicaLinks;
+import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.PushedBatches;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
@@ -59,8 +60,12 @@ final class SimReplicaLinks implements ReplicaLinks {
 
     @Override
     public CompletableFuture<ByteBuffer> readFromReplica(
-            int fromNode, TopicIdPartition partition, long offset, int maxBytes) {
-        return repairFetcher.read(fromNode, partition, offset, maxBytes);
+            int fromNode,
+            TopicIdPartition partition,
+            long offset,
+            int maxBytes,
+            IsolationLevel isolation) {
+        return repairFetcher.read(fromNode, partition, offset, maxBytes, isolation);
     }
 
     @Override

@@ -4,6 +4,7 @@ package dev.weir.log;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.compaction.CompactionTask;
 import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.producer.AbortedIndex;
 import dev.weir.log.producer.AbortedTransaction;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.producer.SequenceCheck;
@@ -275,6 +276,14 @@ public final class PartitionLog implements AutoCloseable {
     ///   last stable offset that was determined before the call
     public List<AbortedTransaction> abortedTransactions(long fromOffset, long toOffset) {
         return log.aborted().overlapping(fromOffset, toOffset);
+    }
+
+    /// Returns the current index of aborted transactions. Thread-safe.
+    ///
+    /// To filter a read, get the index first: retention and compaction drop entries once their
+    /// batches are gone, but a slice that was read earlier still contains those batches.
+    public AbortedIndex abortedIndex() {
+        return log.aborted();
     }
 
     /// Returns the producer state at the log start offset, encoded by

@@ -51,6 +51,26 @@ public final class RecordBatchFilter {
         return rebuilt.limit() > batch.sizeBytes() ? batch.bytes() : rebuilt;
     }
 
+    /// Returns a batch with the offset range of `batch`, but without records and without a
+    /// producer. A reader that gets it in place of `batch` moves its position past these offsets.
+    ///
+    /// @return a big-endian batch from index 0 to the limit
+    public static ByteBuffer placeholderFor(RecordBatch batch) {
+        var result =
+                ByteBuffer.allocate(HEADER_BYTES)
+                        .put(0, batch.buffer(), batch.position(), HEADER_BYTES);
+        result.putInt(BATCH_LENGTH_POSITION, HEADER_BYTES - LENGTH_PREFIX_BYTES)
+                .putShort(ATTRIBUTES_POSITION, (short) 0)
+                .putInt(RECORD_COUNT_POSITION, 0);
+        RecordBatch.stampProducer(
+                result,
+                0,
+                RecordBatchFormat.NO_PRODUCER_ID,
+                RecordBatchFormat.NO_PRODUCER_EPOCH,
+                RecordBatchFormat.NO_SEQUENCE);
+        return result;
+    }
+
     /// Accumulates the retained records, after space reserved for the batch header.
     private static final class RetainedRecords {
 

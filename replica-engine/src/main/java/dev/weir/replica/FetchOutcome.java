@@ -2,20 +2,32 @@
 package dev.weir.replica;
 
 import dev.weir.log.LogSlice;
+import dev.weir.log.producer.AbortedTransaction;
 import dev.weir.replica.core.NotLeaderHint;
 
+import java.util.List;
 import java.util.OptionalLong;
 
 /// The result of a fetch from one partition: record batches or an error.
 public sealed interface FetchOutcome {
 
     /// Whole committed batches in offset order. Empty only if the fetch did not wait for data.
+    /// Where aborted batches were removed, the last batch may have no records.
     ///
     /// @param slice owned by the receiver, which releases it once after sending the bytes; the
     ///   first batch may start below the requested offset
-    /// @param highWatermark the end of the readable records, exclusive
+    /// @param highWatermark the end of the replicated records, exclusive
+    /// @param lastStableOffset the end of the records that `READ_COMMITTED` may return, exclusive
     /// @param logStartOffset the first retained offset, inclusive
-    record Data(LogSlice slice, long highWatermark, long logStartOffset, int leaderEpoch)
+    /// @param aborted the aborted transactions whose batches `slice` may contain; empty unless
+    ///   [FetchParams#listsAborted] is set
+    record Data(
+            LogSlice slice,
+            long highWatermark,
+            long lastStableOffset,
+            long logStartOffset,
+            int leaderEpoch,
+            List<AbortedTransaction> aborted)
             implements FetchOutcome {}
 
     /// OFFSET_OUT_OF_RANGE: the offset is below the log start offset or beyond the log end offset.

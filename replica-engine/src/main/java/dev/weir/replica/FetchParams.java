@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica;
 
+import dev.weir.replica.core.IsolationLevel;
+
 import java.util.OptionalInt;
 
 /// The parameters of a request to fetch committed records from one partition.
@@ -10,15 +12,19 @@ import java.util.OptionalInt;
 ///   it is larger
 /// @param leaderEpoch the highest leader epoch that the client has seen; a replica with a lower
 ///   epoch rejects the fetch
-/// @param waitForData `true` to delay the fetch until a record at or above `offset` is committed;
+/// @param waitForData `true` to delay the fetch until a record at or above `offset` is readable;
 ///   `false` to return an empty result immediately
 /// @param allowFollower whether a follower may serve the fetch, up to its own high watermark
+/// @param listsAborted with `READ_COMMITTED`, `true` to return the batches of aborted transactions
+///   together with a list of these transactions, as Kafka's clients expect; `false` to remove them
 public record FetchParams(
         long offset,
         int maxBytes,
         OptionalInt leaderEpoch,
         boolean waitForData,
-        boolean allowFollower) {
+        boolean allowFollower,
+        IsolationLevel isolation,
+        boolean listsAborted) {
 
     public FetchParams {
         if (maxBytes < 1) {
@@ -27,7 +33,23 @@ public record FetchParams(
     }
 
     /// Creates the parameters of a fetch that only the leader may serve.
-    public FetchParams(long offset, int maxBytes, OptionalInt leaderEpoch, boolean waitForData) {
-        this(offset, maxBytes, leaderEpoch, waitForData, false);
+    public FetchParams(
+            long offset,
+            int maxBytes,
+            OptionalInt leaderEpoch,
+            boolean waitForData,
+            IsolationLevel isolation) {
+        this(offset, maxBytes, leaderEpoch, waitForData, false, isolation);
+    }
+
+    /// Creates the parameters of a fetch whose reader does not filter aborted batches itself.
+    public FetchParams(
+            long offset,
+            int maxBytes,
+            OptionalInt leaderEpoch,
+            boolean waitForData,
+            boolean allowFollower,
+            IsolationLevel isolation) {
+        this(offset, maxBytes, leaderEpoch, waitForData, allowFollower, isolation, false);
     }
 }

@@ -19,7 +19,8 @@ public sealed interface ListOffsetsOutcome {
             OptionalLong timestampMs,
             int leaderEpoch,
             long logStartOffset,
-            long highWatermark)
+            long highWatermark,
+            long lastStableOffset)
             implements ListOffsetsOutcome {}
 
     /// There is no such offset, because the requested leader epoch is newer than the current one.
@@ -30,7 +31,8 @@ public sealed interface ListOffsetsOutcome {
     record Rejected(NotLeaderHint hint) implements ListOffsetsOutcome {}
 
     /// HIGH_WATERMARK_NOT_READY: the leader was elected so recently that its high watermark may
-    /// still be below offsets that consumers have seen. The client should retry shortly.
+    /// still be below offsets that consumers have seen, or it does not know yet how the
+    /// transactions in its log have ended. The client should retry shortly.
     record HighWatermarkNotReady() implements ListOffsetsOutcome {}
 
     /// Backpressure: too many reads are in progress. The client should retry later.

@@ -12,7 +12,8 @@ import java.util.Optional;
 /// @param leaderId the leader's node id, or [dev.weir.replica.core.PartitionAssignment#NO_LEADER]
 /// @param leading whether this node is the leader and accepts produce requests
 /// @param logStartOffset the first readable offset, inclusive
-/// @param highWatermark the end of the readable records, exclusive
+/// @param highWatermark the end of the replicated records, exclusive
+/// @param lastStableOffset the end of the records that `READ_COMMITTED` may return, exclusive
 /// @param durableEndOffset the end of the records on this node's stable storage, exclusive
 /// @param logEndOffset the end of the local log, exclusive
 /// @param offlineReason why the replica is offline; empty if it is online
@@ -30,6 +31,7 @@ public record PartitionStatus(
         boolean leading,
         long logStartOffset,
         long highWatermark,
+        long lastStableOffset,
         long durableEndOffset,
         long logEndOffset,
         Optional<String> offlineReason,

@@ -2,6 +2,7 @@
 package dev.weir.replica;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
 
@@ -38,7 +39,11 @@ public interface ReplicaLinks {
     ///   larger
     /// @return a future that fails if that node does not serve the batches
     default CompletableFuture<ByteBuffer> readFromReplica(
-            int fromNode, TopicIdPartition partition, long offset, int maxBytes) {
+            int fromNode,
+            TopicIdPartition partition,
+            long offset,
+            int maxBytes,
+            IsolationLevel isolation) {
         return CompletableFuture.failedFuture(
                 new IllegalStateException("no connection to node " + fromNode));
     }

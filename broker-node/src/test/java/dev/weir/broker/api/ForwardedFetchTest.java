@@ -28,6 +28,7 @@ import dev.weir.log.LogSlice;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.record.RecordBatch;
+import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
 
 import io.grpc.Channel;
@@ -253,7 +254,13 @@ class ForwardedFetchTest {
         stream.subscribe(
                 ID,
                 new SubscriptionRequest(
-                        partition, start, 1_000_000, "", isFromFollower, OptionalInt.empty()));
+                        partition,
+                        start,
+                        1_000_000,
+                        "",
+                        isFromFollower,
+                        OptionalInt.empty(),
+                        IsolationLevel.READ_COMMITTED));
     }
 
     private Delivery nextDelivery() throws InterruptedException {

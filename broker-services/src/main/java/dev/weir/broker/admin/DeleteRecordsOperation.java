@@ -16,6 +16,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.replica.ListOffsetsOutcome;
+import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
 
 import org.jspecify.annotations.Nullable;
@@ -80,7 +81,9 @@ final class DeleteRecordsOperation {
                     ApiError.badField(
                             "before.offset", "must be at least 0, or -1 for the high watermark"));
         }
-        if (before instanceof ReadStartPosition.Lookup(OffsetQuery.ForTimestamp(long timestampMs))
+        if (before
+                        instanceof
+                        ReadStartPosition.Lookup(OffsetQuery.ForTimestamp(long timestampMs, _))
                 && timestampMs > nowMs + MAX_CLOCK_SKEW_MS) {
             throw new ApiException(futureTimestampError(timestampMs, nowMs));
         }
@@ -128,7 +131,7 @@ final class DeleteRecordsOperation {
         queryLeader(
                 before instanceof ReadStartPosition.Lookup(var query)
                         ? query
-                        : new OffsetQuery.Latest(),
+                        : new OffsetQuery.Latest(IsolationLevel.READ_COMMITTED),
                 response -> {
                     onOffsetsResponse(response);
                     done.complete(null);

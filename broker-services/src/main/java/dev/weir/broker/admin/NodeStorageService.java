@@ -16,6 +16,7 @@ import dev.weir.broker.security.RequestContext;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.replica.ListOffsetsOutcome;
+import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.OrphanedPartition;
@@ -88,7 +89,7 @@ public record NodeStorageService(
         var firstUnexpired = new CompletableFuture<ListOffsetsOutcome>();
         partition.listOffsets(
                 ageMs >= 0 && ageMs < nowMs
-                        ? new OffsetQuery.ForTimestamp(nowMs - ageMs)
+                        ? new OffsetQuery.ForTimestamp(nowMs - ageMs, IsolationLevel.READ_COMMITTED)
                         : new OffsetQuery.Earliest(),
                 OptionalInt.empty(),
                 firstUnexpired::complete);

@@ -10,6 +10,7 @@ import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
+import dev.weir.replica.core.IsolationLevel;
 
 import java.util.List;
 import java.util.Optional;
@@ -51,7 +52,12 @@ public final class AuditService {
         access.requireTopic(caller, Operation.READ, AuditTopic.NAME);
         var query =
                 new SearchQuery(
-                        filter, beforeOffset, sinceMs, maxEntries, AuditEntryCodec.MAX_BYTES);
+                        filter,
+                        beforeOffset,
+                        sinceMs,
+                        maxEntries,
+                        AuditEntryCodec.MAX_BYTES,
+                        IsolationLevel.READ_COMMITTED);
         if (metadata.image().topics().topic(AuditTopic.NAME).isEmpty()) {
             return CompletableFuture.completedFuture(new Page(List.of(), OptionalLong.empty()));
         }

@@ -12,6 +12,7 @@ import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.Partition;
 import dev.weir.replica.ProduceParams;
 import dev.weir.replica.core.Acks;
+import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.core.ProduceOutcome;
 
@@ -93,9 +94,10 @@ final class CoordinatorLog<R> {
     /// Reads every record that earlier leaders wrote and that can ever be committed.
     void replay() {
         // The lookup waits until the high watermark reaches the start of this epoch, so no record
-        // of an earlier leader can appear after the returned offset.
+        // of an earlier leader can appear after the returned offset. Internal topics have no
+        // transactional batches, so the replay does not wait for the last stable offset.
         partition.listOffsets(
-                new OffsetQuery.Latest(),
+                new OffsetQuery.Latest(IsolationLevel.READ_UNCOMMITTED),
                 OptionalInt.of(leaderEpoch),
                 outcome -> runAfter(0, () -> onEndOffset(outcome)));
     }
@@ -118,7 +120,12 @@ final class CoordinatorLog<R> {
             return;
         }
         partition.fetch(
-                new FetchParams(from, READ_BYTES, OptionalInt.of(leaderEpoch), false),
+                new FetchParams(
+                        from,
+                        READ_BYTES,
+                        OptionalInt.of(leaderEpoch),
+                        false,
+                        IsolationLevel.READ_UNCOMMITTED),
                 outcome ->
                         environment.execute(
                                 () -> {

@@ -120,7 +120,8 @@ public final class FetchService {
                         query.start(),
                         query.maxRecords(),
                         throttle.limitResponseBytes(maxBytes),
-                        query.maxWaitMs());
+                        query.maxWaitMs(),
+                        query.isolation());
         return throttled(
                 throttle,
                 caller,

@@ -360,7 +360,9 @@ public final class FetchStream implements OpenStreamRegistry.Stream {
         responder.sendBatches(subscription.id(), slice, ReadBounds.of(data));
         idleTimeout.touch();
         meters.fetched(slice.sizeBytes());
-        if (slice.nextOffset() < data.highWatermark()) {
+        long endOffset =
+                subscription.isolation().endOffset(data.highWatermark(), data.lastStableOffset());
+        if (slice.nextOffset() < endOffset) {
             ready.add(subscription);
         } else {
             subscription.fetch(fetchBytes(), true);

@@ -16,6 +16,7 @@ import dev.weir.replica.FetchParams;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PendingFetch;
+import dev.weir.replica.core.IsolationLevel;
 
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +41,7 @@ final class FetchSubscription implements Route.Listener, UpstreamFetchStream.Rea
     private final ReadStartPosition start;
     private final String rack;
     private final boolean isFromFollower;
+    private final IsolationLevel isolation;
     private final int maxBytes;
     private final Route route;
     private int lastSeenEpoch;
@@ -68,6 +70,7 @@ final class FetchSubscription implements Route.Listener, UpstreamFetchStream.Rea
         this.target = target;
         start = request.start();
         rack = request.rack();
+        isolation = request.isolation();
         isFromFollower = request.isFromFollower();
         int limitBytes = service.resources.limits(caller).maxBatchBytes();
         maxBytes = request.maxBytes() == 0 ? limitBytes : Math.min(limitBytes, request.maxBytes());
@@ -104,6 +107,10 @@ final class FetchSubscription implements Route.Listener, UpstreamFetchStream.Rea
 
     String rack() {
         return rack;
+    }
+
+    IsolationLevel isolation() {
+        return isolation;
     }
 
     long nextOffset() {
@@ -174,7 +181,8 @@ final class FetchSubscription implements Route.Listener, UpstreamFetchStream.Rea
     void fetch(long creditBytes, boolean wait) {
         var source = attempt();
         int bytes = Math.clamp(creditBytes, 1, maxBytes);
-        var params = new FetchParams(nextOffset, bytes, leaderEpoch(), wait, isFromFollower);
+        var params =
+                new FetchParams(nextOffset, bytes, leaderEpoch(), wait, isFromFollower, isolation);
         pending =
                 Objects.requireNonNull(replica)
                         .fetch(params, outcome -> stream.submit(() -> onFetched(source, outcome)));
@@ -208,7 +216,9 @@ final class FetchSubscription implements Route.Listener, UpstreamFetchStream.Rea
             attempt().onDisconnected();
         } else {
             var position = isStarted ? new ReadStartPosition.At(nextOffset) : start;
-            upstreamId = upstream.subscribe(this, partition(), position, leaderEpoch(), maxBytes);
+            upstreamId =
+                    upstream.subscribe(
+                            this, partition(), position, leaderEpoch(), maxBytes, isolation);
         }
     }
 

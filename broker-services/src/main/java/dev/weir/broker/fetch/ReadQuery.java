@@ -3,6 +3,7 @@ package dev.weir.broker.fetch;
 
 import dev.weir.broker.routing.ReadStartPosition;
 import dev.weir.record.Record;
+import dev.weir.replica.core.IsolationLevel;
 
 import java.util.List;
 
@@ -11,7 +12,12 @@ import java.util.List;
 /// @param maxRecords the maximum number of records, or 0 for the default
 /// @param maxBytes the maximum size of their keys, values and headers, or 0 for the node's limit
 /// @param maxWaitMs how long to wait if there are no records yet
-public record ReadQuery(ReadStartPosition start, int maxRecords, int maxBytes, int maxWaitMs) {
+public record ReadQuery(
+        ReadStartPosition start,
+        int maxRecords,
+        int maxBytes,
+        int maxWaitMs,
+        IsolationLevel isolation) {
 
     /// The records of a read, which share no memory with the log.
     ///

@@ -83,7 +83,8 @@ final class RecordSearchCall {
     private final List<Long> skipped = new ArrayList<>();
 
     private long startOffset;
-    private long endOffset;
+    private long highWatermark;
+    private long lastStableOffset;
 
     /// All offsets from this one upwards have been scanned.
     private long beforeOffset;
@@ -134,7 +135,8 @@ final class RecordSearchCall {
 
     /// Reads from `offset`. The first read only determines the log's bounds.
     private void read(long offset, boolean isFirst) {
-        var command = new FetchParams(offset, READ_BYTES, OptionalInt.empty(), false);
+        var command =
+                new FetchParams(offset, READ_BYTES, OptionalInt.empty(), false, query.isolation());
         replica.fetch(
                 command,
                 outcome -> {
@@ -198,7 +200,9 @@ final class RecordSearchCall {
 
     private void begin(FetchOutcome.Data data) {
         startOffset = data.logStartOffset();
-        endOffset = data.highWatermark();
+        highWatermark = data.highWatermark();
+        lastStableOffset = data.lastStableOffset();
+        long endOffset = query.isolation().endOffset(highWatermark, lastStableOffset);
         beforeOffset = Math.clamp(query.beforeOffset(), startOffset, endOffset);
         nextWindow();
     }
@@ -257,7 +261,8 @@ final class RecordSearchCall {
         beforeOffset = hasDroppedMatches ? windowMatches.getFirst().record().offset() : windowStart;
         if (windowBytes >= TARGET_WINDOW_BYTES) {
             windowLength = Math.max(1, windowLength / 2);
-        } else if (windowSteps * 4 < MAX_WINDOW_STEPS && windowLength < endOffset - startOffset) {
+        } else if (windowSteps * 4 < MAX_WINDOW_STEPS
+                && windowLength < highWatermark - startOffset) {
             windowLength *= 4;
         }
         nextWindow();
@@ -360,6 +365,7 @@ final class RecordSearchCall {
                                 ? OptionalLong.empty()
                                 : OptionalLong.of(oldestMs),
                         startOffset,
-                        endOffset));
+                        highWatermark,
+                        lastStableOffset));
     }
 }

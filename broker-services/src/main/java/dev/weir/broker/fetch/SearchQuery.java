@@ -3,6 +3,7 @@ package dev.weir.broker.fetch;
 
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
+import dev.weir.replica.core.IsolationLevel;
 
 import java.util.List;
 import java.util.OptionalLong;
@@ -15,7 +16,12 @@ import java.util.OptionalLong;
 /// @param maxRecords the maximum number of matches, or 0 for the default
 /// @param maxValueBytes the size to which keys and values are truncated, or 0 for the default
 public record SearchQuery(
-        String filter, long beforeOffset, long sinceMs, int maxRecords, int maxValueBytes) {
+        String filter,
+        long beforeOffset,
+        long sinceMs,
+        int maxRecords,
+        int maxValueBytes,
+        IsolationLevel isolation) {
 
     /// The matches of one search call, newest first, and how far it got.
     ///
@@ -32,7 +38,8 @@ public record SearchQuery(
             long skippedRecords,
             OptionalLong searchedBackToMs,
             long logStartOffset,
-            long highWatermark) {}
+            long highWatermark,
+            long lastStableOffset) {}
 
     /// @throws ApiException if a limit or the filter is invalid
     public SearchQuery {

@@ -5,6 +5,7 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.routing.ReadStartPosition;
+import dev.weir.replica.core.IsolationLevel;
 
 import java.util.OptionalInt;
 
@@ -22,7 +23,8 @@ public record SubscriptionRequest(
         int maxBytes,
         String rack,
         boolean isFromFollower,
-        OptionalInt partitionCount) {
+        OptionalInt partitionCount,
+        IsolationLevel isolation) {
 
     /// @throws ApiException if the size limit or the start offset is negative
     public SubscriptionRequest {

@@ -95,7 +95,8 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
     }
 
     private void fetch(long offset, boolean wait) {
-        var params = new FetchParams(offset, maxBytes, errors.requestEpoch(), wait);
+        var params =
+                new FetchParams(offset, maxBytes, errors.requestEpoch(), wait, query.isolation());
         var fetch = replica.fetch(params, outcome -> onOutcome(offset, outcome));
         if (wait) {
             long waitMs = Math.min(query.maxWaitMs(), MAX_WAIT_MS);

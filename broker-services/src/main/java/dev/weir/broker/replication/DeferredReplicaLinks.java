@@ -3,6 +3,7 @@ package dev.weir.broker.replication;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.ReplicaLinks;
+import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
 
@@ -23,7 +24,11 @@ public final class DeferredReplicaLinks implements ReplicaLinks {
     public interface ReplicaReader {
 
         CompletableFuture<ByteBuffer> read(
-                int fromNode, TopicIdPartition partition, long offset, int maxBytes);
+                int fromNode,
+                TopicIdPartition partition,
+                long offset,
+                int maxBytes,
+                IsolationLevel isolation);
     }
 
     /// Sends all further messages through `links`.
@@ -38,8 +43,12 @@ public final class DeferredReplicaLinks implements ReplicaLinks {
 
     @Override
     public CompletableFuture<ByteBuffer> readFromReplica(
-            int fromNode, TopicIdPartition partition, long offset, int maxBytes) {
-        return reader.read(fromNode, partition, offset, maxBytes);
+            int fromNode,
+            TopicIdPartition partition,
+            long offset,
+            int maxBytes,
+            IsolationLevel isolation) {
+        return reader.read(fromNode, partition, offset, maxBytes, isolation);
     }
 
     @Override

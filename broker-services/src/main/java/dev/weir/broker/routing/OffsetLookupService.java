@@ -9,6 +9,7 @@ import dev.weir.broker.routing.wire.ListOffsetsCodec;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.ListOffsetsOutcome;
+import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.LogBounds;
 import dev.weir.replica.core.OffsetQuery;
 
@@ -95,7 +96,10 @@ public final class OffsetLookupService {
                     new PartitionErrors(
                             id.topicId().toString(), id.partition(), OptionalInt.empty());
             lookups.add(
-                    lookUp(bounded, new RouteTarget(id, errors), new OffsetQuery.Latest())
+                    lookUp(
+                                    bounded,
+                                    new RouteTarget(id, errors),
+                                    new OffsetQuery.Latest(IsolationLevel.READ_UNCOMMITTED))
                             .thenApply(
                                     found ->
                                             new LogBounds(

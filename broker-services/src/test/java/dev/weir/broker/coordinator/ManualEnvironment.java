@@ -196,7 +196,12 @@ final class ManualEnvironment implements CoordinatorEnvironment {
         listener.onOutcome(
                 isHighWatermarkReady
                         ? new ListOffsetsOutcome.Found(
-                                highWatermark, OptionalLong.empty(), 0, 0, highWatermark)
+                                highWatermark,
+                                OptionalLong.empty(),
+                                0,
+                                0,
+                                highWatermark,
+                                highWatermark)
                         : new ListOffsetsOutcome.HighWatermarkNotReady());
     }
 
@@ -207,7 +212,8 @@ final class ManualEnvironment implements CoordinatorEnvironment {
                         ? new Slice(ByteBuffer.allocate(0), params.offset())
                         : new Slice(
                                 next.getValue(), RecordBatch.at(next.getValue(), 0).nextOffset());
-        listener.onOutcome(new FetchOutcome.Data(slice, highWatermark, 0, 0));
+        listener.onOutcome(
+                new FetchOutcome.Data(slice, highWatermark, highWatermark, 0, 0, List.of()));
     }
 
     private void produce(ProduceParams params, ProduceListener listener) {

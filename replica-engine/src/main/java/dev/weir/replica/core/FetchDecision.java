@@ -7,10 +7,11 @@ public sealed interface FetchDecision {
 
     /// Committed records are available.
     ///
-    /// @param endOffset the high watermark, which is the exclusive limit of the read
+    /// @param endOffset the exclusive limit of the read: the high watermark or the last stable
+    ///   offset
     record Read(long endOffset) implements FetchDecision {}
 
-    /// No record at or above the offset is committed yet.
+    /// No record at or above the offset is readable yet.
     record Wait() implements FetchDecision {}
 
     /// The offset is below the log start offset or beyond the log end offset.

@@ -5,21 +5,27 @@ package dev.weir.replica.core;
 /// the end of a leader epoch.
 public sealed interface OffsetQuery {
 
+    /// Returns the isolation level that limits the result. It has no effect on the log start offset
+    /// or the end of an epoch.
+    default IsolationLevel isolation() {
+        return IsolationLevel.READ_UNCOMMITTED;
+    }
+
     /// The log start offset.
     record Earliest() implements OffsetQuery {}
 
-    /// The high watermark.
-    record Latest() implements OffsetQuery {}
+    /// The end of the readable records: the high watermark or the last stable offset.
+    record Latest(IsolationLevel isolation) implements OffsetQuery {}
 
-    /// The offset of the first record at or after a timestamp, or the high watermark if no
-    /// committed record matches.
+    /// The offset of the first record at or after a timestamp, or the offset of [Latest] if no
+    /// record below that matches.
     ///
     /// @param timestampMs milliseconds since the Unix epoch
-    record ForTimestamp(long timestampMs) implements OffsetQuery {}
+    record ForTimestamp(long timestampMs, IsolationLevel isolation) implements OffsetQuery {}
 
-    /// The offset of the first record with the largest timestamp, or the high watermark if there is
-    /// no committed record.
-    record MaxTimestamp() implements OffsetQuery {}
+    /// The offset of the first record with the largest timestamp, or the offset of [Latest] if
+    /// there is no record below that.
+    record MaxTimestamp(IsolationLevel isolation) implements OffsetQuery {}
 
     /// The end offset of the records written up to and including a leader epoch, like Kafka's
     /// OffsetForLeaderEpoch. A consumer that read further in that epoch has read records that were

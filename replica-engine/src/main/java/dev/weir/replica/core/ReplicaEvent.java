@@ -68,12 +68,16 @@ public sealed interface ReplicaEvent {
         }
     }
 
-    /// A fetch must be delayed until a record at or above `offset` is committed.
+    /// A fetch must be delayed until a record at or above `offset` is readable.
     ///
     /// @param leaderEpoch the highest leader epoch that the client has seen
     /// @param allowFollower whether a follower may serve the fetch
     record ParkFetch(
-            FetchTicket ticket, long offset, OptionalInt leaderEpoch, boolean allowFollower)
+            FetchTicket ticket,
+            long offset,
+            OptionalInt leaderEpoch,
+            boolean allowFollower,
+            IsolationLevel isolation)
             implements ReplicaEvent {}
 
     /// A delayed fetch was cancelled. Has no effect if the fetch has already completed.

@@ -10,6 +10,10 @@ public interface ReplicaLogView extends ProducerStateView {
     /// Returns the first retained offset.
     long logStartOffset();
 
+    /// Returns the smaller of `highWatermark` and the first offset of any transaction whose marker
+    /// is not below it. Must not be called while the log is being truncated.
+    long lastStableOffset(long highWatermark);
+
     /// Returns the leader epoch of the last batch, or -1 if the log never had one.
     int latestEpoch();
 

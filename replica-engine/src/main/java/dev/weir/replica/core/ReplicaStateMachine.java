@@ -54,6 +54,10 @@ public final class ReplicaStateMachine {
     /// Whether the last append was rejected. The next append is still attempted.
     private boolean appendRejected;
 
+    /// The last stable offset for the current high watermark. It is kept here because the log
+    /// cannot be asked while another thread truncates it.
+    private long lastStableOffset;
+
     private long flushAtMs = Long.MIN_VALUE;
     private boolean draining;
     private boolean closed;
@@ -71,6 +75,7 @@ public final class ReplicaStateMachine {
         this.produceProcessor = new ProduceProcessor(context);
         this.delayedFetches = new DelayedFetches(limits.maxDelayedFetches());
         this.epochState = new InactiveState(context, false);
+        this.lastStableOffset = query.lastStableOffset(context.highWatermark().offset());
     }
 
     /// Processes one event.
@@ -113,6 +118,7 @@ public final class ReplicaStateMachine {
                 committed.replicaIds(),
                 committed.isr(),
                 context.highWatermark().offset(),
+                lastStableOffset,
                 deletedEnd(),
                 ends.durable(),
                 ends.appended(),
@@ -320,6 +326,7 @@ public final class ReplicaStateMachine {
         // The data that did not fit is gone, and the truncation itself was able to write.
         flushRejection = null;
         epochState.onTruncated();
+        updateLastStableOffset();
         var image = deferredImage;
         deferredImage = null;
         if (image != null) {
@@ -400,12 +407,24 @@ public final class ReplicaStateMachine {
     private void completeReached(long highWatermark) {
         var readable = context.highWatermark().offset();
         if (readable > highWatermark) {
-            var decision = new FetchDecision.Read(readable);
-            delayedFetches.takeBelow(readable).forEach(ticket -> wake(ticket, decision));
+            updateLastStableOffset();
+            delayedFetches.wakeReadable(readable, lastStableOffset, this::wake);
         }
         if (epochState instanceof LeaderState leader) {
             produceProcessor.completeReached(leader::endsOf);
         }
+    }
+
+    /// The last stable offset depends only on the log below the high watermark, so it changes only
+    /// with the high watermark or a truncation.
+    private void updateLastStableOffset() {
+        var highWatermark = context.highWatermark().offset();
+        // A replica that failed or was closed no longer tracks whether a truncation is running.
+        var mayReadLog = !closed && !isOffline() && !epochState.isTruncating();
+        lastStableOffset =
+                mayReadLog
+                        ? context.log().lastStableOffset(highWatermark)
+                        : Math.min(lastStableOffset, highWatermark);
     }
 
     /// Rejects the fetches delayed on a follower that may no longer serve them.
@@ -421,9 +440,16 @@ public final class ReplicaStateMachine {
     private void onPark(ReplicaEvent.ParkFetch park) {
         // The fetch offset was checked against a snapshot that may be stale by now. The log start
         // offset is checked again by the read.
-        switch (view().checkFetch(park.offset(), park.leaderEpoch(), park.allowFollower(), 0)) {
+        var checked =
+                view().checkFetch(
+                                park.offset(),
+                                park.leaderEpoch(),
+                                park.allowFollower(),
+                                0,
+                                park.isolation());
+        switch (checked) {
             case FetchDecision.Wait _ -> {
-                if (!delayedFetches.park(park.ticket(), park.offset())) {
+                if (!delayedFetches.park(park.ticket(), park.offset(), park.isolation())) {
                     wake(park.ticket(), new FetchDecision.Overloaded());
                 } else if (epochState instanceof FollowerState follower) {
                     follower.onFetchParked();

@@ -8,7 +8,9 @@ import java.util.OptionalInt;
 /// processing events, so that other threads can check fetch requests without locking.
 ///
 /// @param nodeId this node's id
-/// @param highWatermark the end of the readable records, exclusive
+/// @param highWatermark the end of the replicated records, exclusive
+/// @param lastStableOffset the end of the records that `READ_COMMITTED` may return, exclusive; at
+///   most the high watermark
 /// @param deletedEndOffset the end of the records deleted on request, exclusive; they are hidden
 ///   even if the log still contains them
 /// @param durableEndOffset the end of the records on this node's stable storage, exclusive
@@ -26,6 +28,7 @@ public record ReplicaStateSnapshot(
         List<Integer> replicas,
         List<Integer> isr,
         long highWatermark,
+        long lastStableOffset,
         long deletedEndOffset,
         long durableEndOffset,
         long logEndOffset,
@@ -41,6 +44,11 @@ public record ReplicaStateSnapshot(
         return Math.max(logStartOffset, deletedEndOffset);
     }
 
+    /// Returns the exclusive end of the offsets that are readable at an isolation level.
+    public long endOffset(IsolationLevel isolation) {
+        return isolation.endOffset(highWatermark, lastStableOffset);
+    }
+
     /// Checks a fetch that a follower may be allowed to serve.
     ///
     /// A follower never returns `OutOfRange`, because it may just be lagging. It redirects the
@@ -50,9 +58,13 @@ public record ReplicaStateSnapshot(
     /// @param knownEpoch the highest leader epoch that the client has seen
     /// @param logStartOffset the first offset in the log
     public FetchDecision checkFetch(
-            long offset, OptionalInt knownEpoch, boolean allowFollower, long logStartOffset) {
+            long offset,
+            OptionalInt knownEpoch,
+            boolean allowFollower,
+            long logStartOffset,
+            IsolationLevel isolation) {
         if (!allowFollower || !isInSyncFollower || closed) {
-            return checkFetch(offset, knownEpoch, logStartOffset);
+            return checkFetch(offset, knownEpoch, logStartOffset, isolation);
         }
         var isServable =
                 startOffset(logStartOffset) <= offset
@@ -61,9 +73,8 @@ public record ReplicaStateSnapshot(
         if (!isServable) {
             return new FetchDecision.Rejected(leaderHint());
         }
-        return offset < highWatermark
-                ? new FetchDecision.Read(highWatermark)
-                : new FetchDecision.Wait();
+        var endOffset = endOffset(isolation);
+        return offset < endOffset ? new FetchDecision.Read(endOffset) : new FetchDecision.Wait();
     }
 
     /// Checks a fetch that only the leader may serve. NOT_LEADER takes precedence over
@@ -71,10 +82,11 @@ public record ReplicaStateSnapshot(
     ///
     /// @param knownEpoch the highest leader epoch that the client has seen
     /// @param logStartOffset the first offset in the log
-    public FetchDecision checkFetch(long offset, OptionalInt knownEpoch, long logStartOffset) {
+    public FetchDecision checkFetch(
+            long offset, OptionalInt knownEpoch, long logStartOffset, IsolationLevel isolation) {
         var decision = checkOffsetQuery(knownEpoch);
         return decision instanceof FetchDecision.Read
-                ? checkRange(offset, logStartOffset)
+                ? checkRange(offset, logStartOffset, endOffset(isolation))
                 : decision;
     }
 
@@ -131,12 +143,12 @@ public record ReplicaStateSnapshot(
         return knownEpoch.isEmpty() || knownEpoch.getAsInt() <= role.leaderEpoch();
     }
 
-    private FetchDecision checkRange(long offset, long logStartOffset) {
+    private FetchDecision checkRange(long offset, long logStartOffset, long endOffset) {
         if (offset < startOffset(logStartOffset)) {
             return new FetchDecision.OutOfRange();
         }
-        if (offset < highWatermark) {
-            return new FetchDecision.Read(highWatermark);
+        if (offset < endOffset) {
+            return new FetchDecision.Read(endOffset);
         }
         if (role instanceof ReplicaRole.Offline offline
                 && (offset <= logEndOffset || !offline.isHighWatermarkCurrent())) {

@@ -228,7 +228,8 @@ public final class LocalPartition implements Partition {
                                 fetch,
                                 command.offset(),
                                 command.leaderEpoch(),
-                                command.allowFollower())));
+                                command.allowFollower(),
+                                command.isolation())));
     }
 
     private void unpark(QueuedFetch fetch) {
@@ -325,6 +326,7 @@ public final class LocalPartition implements Partition {
                 PartitionReader.isLeading(view),
                 view.startOffset(log.logStartOffset()),
                 view.highWatermark(),
+                reader.lastStableOffset(view),
                 view.durableEndOffset(),
                 view.logEndOffset(),
                 offlineReason(view),

@@ -27,6 +27,11 @@ record PartitionLogView(PartitionLog log) implements ReplicaLogView {
     }
 
     @Override
+    public long lastStableOffset(long highWatermark) {
+        return log.lastStableOffset(highWatermark);
+    }
+
+    @Override
     public int latestEpoch() {
         return log.latestEpoch();
     }

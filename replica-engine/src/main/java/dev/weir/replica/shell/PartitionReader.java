@@ -2,14 +2,19 @@
 package dev.weir.replica.shell;
 
 import dev.weir.log.LogException;
+import dev.weir.log.LogSlice;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.ReadResult;
 import dev.weir.log.epoch.LeaderEpochHistory.EpochEnd;
+import dev.weir.log.producer.AbortedIndex;
+import dev.weir.log.producer.AbortedTransaction;
 import dev.weir.record.RecordFormatException;
 import dev.weir.replica.FetchOutcome;
+import dev.weir.replica.FetchParams;
 import dev.weir.replica.ListOffsetsListener;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.FetchDecision;
+import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.core.ReplicaRole;
 import dev.weir.replica.core.ReplicaStateSnapshot;
@@ -17,6 +22,7 @@ import dev.weir.replica.core.ReplicaStateSnapshot;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -87,7 +93,8 @@ final class PartitionReader {
                             command.offset(),
                             command.leaderEpoch(),
                             command.allowFollower(),
-                            log.logStartOffset());
+                            log.logStartOffset(),
+                            command.isolation());
             applyDecision(fetch, state, decision);
         } catch (LogException e) {
             fetch.complete(toOutcome(command.offset(), e));
@@ -100,12 +107,7 @@ final class PartitionReader {
         switch (decision) {
             case FetchDecision.Read(long endOffset) -> read(fetch, state, endOffset, false);
             case FetchDecision.Wait _ when !command.waitForData() ->
-                    fetch.complete(
-                            new FetchOutcome.Data(
-                                    new EmptyLogSlice(command.offset()),
-                                    state.highWatermark(),
-                                    startOffset(state),
-                                    state.role().leaderEpoch()));
+                    fetch.complete(data(state, new EmptyLogSlice(command.offset()), List.of()));
             case FetchDecision.Wait _ -> {
                 if (!parker.park(fetch)) {
                     fetch.complete(new FetchOutcome.Overloaded("partition queue"));
@@ -130,15 +132,11 @@ final class PartitionReader {
             fetch.complete(outOfRange(fetch, state));
             return;
         }
+        var index = log.abortedIndex();
         try {
             switch (log.read(command.offset(), command.maxBytes(), endOffset, mayBlock)) {
                 case ReadResult.Batches(var slice) ->
-                        fetch.complete(
-                                new FetchOutcome.Data(
-                                        slice,
-                                        endOffset,
-                                        startOffset(state),
-                                        state.role().leaderEpoch()));
+                        fetch.complete(isolate(command, state, slice, index));
                 case ReadResult.WouldBlock _ -> readCold(fetch, state, endOffset);
                 case ReadResult.OutOfRange _ -> fetch.complete(outOfRange(fetch, state));
             }
@@ -150,6 +148,36 @@ final class PartitionReader {
             logInternalError(e);
             fetch.complete(new FetchOutcome.Failed());
         }
+    }
+
+    /// Removes or lists the aborted batches, if the fetch requires it. Takes ownership of `slice`.
+    ///
+    /// @param index obtained after `state` and before the read
+    private FetchOutcome isolate(
+            FetchParams command, ReplicaStateSnapshot state, LogSlice slice, AbortedIndex index) {
+        var aborted =
+                command.isolation() == IsolationLevel.READ_COMMITTED
+                        ? index.overlapping(command.offset(), slice.nextOffset())
+                        : List.<AbortedTransaction>of();
+        if (aborted.isEmpty() || command.listsAborted()) {
+            return data(state, slice, aborted);
+        }
+        try {
+            return data(state, new AbortedBatchFilter(aborted).apply(slice), List.of());
+        } finally {
+            slice.release();
+        }
+    }
+
+    private FetchOutcome data(
+            ReplicaStateSnapshot state, LogSlice slice, List<AbortedTransaction> aborted) {
+        return new FetchOutcome.Data(
+                slice,
+                state.highWatermark(),
+                lastStableOffset(state),
+                startOffset(state),
+                state.role().leaderEpoch(),
+                aborted);
     }
 
     /// Serves a fetch from another replica, so that local corruption does not affect the client.
@@ -170,16 +198,11 @@ final class PartitionReader {
         }
         var _ =
                 repairSource
-                        .read(command.offset(), command.maxBytes(), endOffset)
+                        .read(command.offset(), command.maxBytes(), endOffset, command.isolation())
                         .whenComplete(
                                 (slice, failure) -> {
                                     if (failure == null) {
-                                        fetch.complete(
-                                                new FetchOutcome.Data(
-                                                        slice,
-                                                        endOffset,
-                                                        startOffset(state),
-                                                        state.role().leaderEpoch()));
+                                        fetch.complete(data(state, slice, List.of()));
                                     } else if (fetch.recordCorruptRead()
                                             >= MAX_CORRUPT_READ_ATTEMPTS) {
                                         fetch.complete(toOutcome(command.offset(), corruption));
@@ -196,6 +219,20 @@ final class PartitionReader {
     /// Returns the first readable offset.
     private long startOffset(ReplicaStateSnapshot state) {
         return state.startOffset(log.logStartOffset());
+    }
+
+    /// Returns the last stable offset to report. It is not below the start offset, which a replica
+    /// that is catching up can have inside a transaction whose marker it does not have yet.
+    long lastStableOffset(ReplicaStateSnapshot state) {
+        return state.lastStableOffset() == state.highWatermark()
+                ? state.highWatermark()
+                : Math.min(
+                        state.highWatermark(),
+                        Math.max(state.lastStableOffset(), startOffset(state)));
+    }
+
+    private long endOffset(ReplicaStateSnapshot state, IsolationLevel isolation) {
+        return isolation.endOffset(state.highWatermark(), lastStableOffset(state));
     }
 
     /// Only the leader may report an offset as out of range, because a follower's log may have been
@@ -296,15 +333,16 @@ final class PartitionReader {
                             : new ListOffsetsOutcome.HighWatermarkNotReady());
             return;
         }
+        var endOffset = endOffset(state, query.isolation());
         switch (query) {
             case OffsetQuery.Earliest _ ->
                     listener.onOutcome(found(state, startOffset(state), OptionalLong.empty()));
             case OffsetQuery.Latest _, OffsetQuery.EndOfEpoch _ ->
-                    listener.onOutcome(found(state, state.highWatermark(), OptionalLong.empty()));
-            case OffsetQuery.ForTimestamp(long timestampMs) ->
-                    search(state, listener, times -> times.firstAtOrAfter(timestampMs));
+                    listener.onOutcome(found(state, endOffset, OptionalLong.empty()));
+            case OffsetQuery.ForTimestamp(long timestampMs, _) ->
+                    search(state, endOffset, listener, times -> times.firstAtOrAfter(timestampMs));
             case OffsetQuery.MaxTimestamp _ ->
-                    search(state, listener, TimestampSearch::maxTimestamp);
+                    search(state, endOffset, listener, TimestampSearch::maxTimestamp);
         }
     }
 
@@ -327,15 +365,17 @@ final class PartitionReader {
                 OptionalLong.empty(),
                 end.leaderEpoch(),
                 startOffset(state),
-                state.highWatermark());
+                state.highWatermark(),
+                lastStableOffset(state));
     }
 
     private void search(
             ReplicaStateSnapshot state,
+            long endOffset,
             ListOffsetsListener listener,
             Function<TimestampSearch, Optional<TimestampSearch.Hit>> search) {
         try {
-            readers.execute(() -> listener.onOutcome(runSearch(state, search)));
+            readers.execute(() -> listener.onOutcome(runSearch(state, endOffset, search)));
         } catch (RejectedExecutionException _) {
             listener.onOutcome(new ListOffsetsOutcome.Overloaded("disk read queue"));
         }
@@ -343,11 +383,12 @@ final class PartitionReader {
 
     private ListOffsetsOutcome runSearch(
             ReplicaStateSnapshot state,
+            long endOffset,
             Function<TimestampSearch, Optional<TimestampSearch.Hit>> search) {
         try {
-            return search.apply(new TimestampSearch(log, startOffset(state), state.highWatermark()))
+            return search.apply(new TimestampSearch(log, startOffset(state), endOffset))
                     .map(hit -> found(state, hit.offset(), OptionalLong.of(hit.timestampMs())))
-                    .orElseGet(() -> found(state, state.highWatermark(), OptionalLong.empty()));
+                    .orElseGet(() -> found(state, endOffset, OptionalLong.empty()));
         } catch (LogException.LogClosedException _) {
             return new ListOffsetsOutcome.Closed();
         } catch (LogException.CorruptLogException e) {
@@ -372,7 +413,8 @@ final class PartitionReader {
                 timestampMs,
                 state.role().leaderEpoch(),
                 startOffset(state),
-                state.highWatermark());
+                state.highWatermark(),
+                lastStableOffset(state));
     }
 
     /// Returns whether the replica is the leader and accepts produce requests.

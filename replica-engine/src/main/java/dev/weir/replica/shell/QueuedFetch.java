@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
-import dev.weir.log.LogSlice;
 import dev.weir.replica.FetchListener;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
@@ -75,8 +74,8 @@ final class QueuedFetch implements FetchTicket, PendingFetch {
     }
 
     private static void releaseSlice(FetchOutcome outcome) {
-        if (outcome instanceof FetchOutcome.Data(LogSlice slice, _, _, _)) {
-            slice.release();
+        if (outcome instanceof FetchOutcome.Data data) {
+            data.slice().release();
         }
     }
 }

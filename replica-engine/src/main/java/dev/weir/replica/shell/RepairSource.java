@@ -7,6 +7,7 @@ import dev.weir.log.recovery.LogScrubber;
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
 import dev.weir.replica.ReplicaLinks;
+import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.ReplicaStateSnapshot;
 
 import java.nio.ByteBuffer;
@@ -54,22 +55,30 @@ final class RepairSource implements LogScrubber.RepairReader {
     /// Reads committed batches, starting with the one that contains `offset`.
     ///
     /// @param endOffset the exclusive limit; no returned batch extends beyond it
+    /// @param isolation with `READ_COMMITTED`, the other replica removes the aborted batches. This
+    ///   replica cannot, because its compaction may have dropped their index entries.
     /// @return a future that fails if no replica can serve the batches now
-    CompletableFuture<LogSlice> read(long offset, int maxBytes, long endOffset) {
-        return readFromNext(candidateReplicas(), offset, maxBytes, endOffset);
+    CompletableFuture<LogSlice> read(
+            long offset, int maxBytes, long endOffset, IsolationLevel isolation) {
+        return readFromNext(candidateReplicas(), offset, maxBytes, endOffset, isolation);
     }
 
     private CompletableFuture<LogSlice> readFromNext(
-            Queue<Integer> candidates, long offset, int maxBytes, long endOffset) {
+            Queue<Integer> candidates,
+            long offset,
+            int maxBytes,
+            long endOffset,
+            IsolationLevel isolation) {
         var next = candidates.poll();
         if (next == null) {
             return CompletableFuture.failedFuture(
                     new IllegalStateException(
                             "no other in-sync replica could serve offset " + offset));
         }
-        return links.readFromReplica(next, partition, offset, maxBytes)
+        return links.readFromReplica(next, partition, offset, maxBytes, isolation)
                 .thenApply(batches -> validate(batches, offset, endOffset))
-                .exceptionallyCompose(_ -> readFromNext(candidates, offset, maxBytes, endOffset));
+                .exceptionallyCompose(
+                        _ -> readFromNext(candidates, offset, maxBytes, endOffset, isolation));
     }
 
     private static LogSlice validate(ByteBuffer response, long offset, long endOffset) {
@@ -90,14 +99,16 @@ final class RepairSource implements LogScrubber.RepairReader {
             throw new IllegalStateException(
                     "the replica's response has no valid batch for offset " + offset);
         }
-        return new PeerReplicaLogSlice(batches.slice(0, end), baseOffset, nextOffset);
+        return new HeapLogSlice(batches.slice(0, end), baseOffset, nextOffset);
     }
 
     /// Blocks until a replica has returned the batches or all have failed.
     @Override
     public Optional<ByteBuffer> read(long offset, int maxBytes) {
         try {
-            return Optional.of(read(offset, maxBytes, Long.MAX_VALUE).join().buffer());
+            // A repair restores the stored bytes, including those of aborted transactions.
+            var slice = read(offset, maxBytes, Long.MAX_VALUE, IsolationLevel.READ_UNCOMMITTED);
+            return Optional.of(slice.join().buffer());
         } catch (CompletionException _) {
             return Optional.empty();
         }

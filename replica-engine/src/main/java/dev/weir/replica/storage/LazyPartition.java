@@ -246,6 +246,7 @@ final class LazyPartition implements Partition {
                 0,
                 0,
                 0,
+                0,
                 Optional.empty(),
                 false,
                 false,

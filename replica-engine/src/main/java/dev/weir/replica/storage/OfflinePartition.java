@@ -98,6 +98,7 @@ record OfflinePartition(
                 0,
                 0,
                 0,
+                0,
                 Optional.of(reason),
                 false,
                 false,

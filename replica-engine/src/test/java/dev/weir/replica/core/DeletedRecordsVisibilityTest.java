@@ -37,7 +37,9 @@ class DeletedRecordsVisibilityTest {
     }
 
     private static FetchDecision fetch(ReplicaHarness replica, long offset) {
-        return replica.replica.view().checkFetch(offset, OptionalInt.empty(), 0);
+        return replica.replica
+                .view()
+                .checkFetch(offset, OptionalInt.empty(), 0, IsolationLevel.READ_COMMITTED);
     }
 
     @Test

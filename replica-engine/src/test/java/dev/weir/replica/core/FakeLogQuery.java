@@ -35,6 +35,11 @@ final class FakeLogQuery implements ReplicaLogView {
     }
 
     @Override
+    public long lastStableOffset(long highWatermark) {
+        return highWatermark;
+    }
+
+    @Override
     public int latestEpoch() {
         return epochs.latestEpoch().orElse(-1);
     }

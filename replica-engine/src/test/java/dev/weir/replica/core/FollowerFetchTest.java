@@ -50,7 +50,9 @@ class FollowerFetchTest {
     }
 
     private FetchDecision checkFetch(long offset) {
-        return follower.replica.view().checkFetch(offset, OptionalInt.empty(), true, 0);
+        return follower.replica
+                .view()
+                .checkFetch(offset, OptionalInt.empty(), true, 0, IsolationLevel.READ_COMMITTED);
     }
 
     @Test
@@ -68,7 +70,15 @@ class FollowerFetchTest {
 
         assertThat(checkFetch(10)).isEqualTo(NOT_LEADER);
         assertThat(checkFetch(-1)).isEqualTo(NOT_LEADER);
-        assertThat(follower.replica.view().checkFetch(3, OptionalInt.empty(), true, 4))
+        assertThat(
+                        follower.replica
+                                .view()
+                                .checkFetch(
+                                        3,
+                                        OptionalInt.empty(),
+                                        true,
+                                        4,
+                                        IsolationLevel.READ_COMMITTED))
                 .isEqualTo(NOT_LEADER);
     }
 
@@ -76,9 +86,25 @@ class FollowerFetchTest {
     void rejectsLeaderOnlyFetchAndNewerEpoch() {
         inSync();
 
-        assertThat(follower.replica.view().checkFetch(0, OptionalInt.empty(), false, 0))
+        assertThat(
+                        follower.replica
+                                .view()
+                                .checkFetch(
+                                        0,
+                                        OptionalInt.empty(),
+                                        false,
+                                        0,
+                                        IsolationLevel.READ_COMMITTED))
                 .isEqualTo(NOT_LEADER);
-        assertThat(follower.replica.view().checkFetch(0, OptionalInt.of(6), true, 0))
+        assertThat(
+                        follower.replica
+                                .view()
+                                .checkFetch(
+                                        0,
+                                        OptionalInt.of(6),
+                                        true,
+                                        0,
+                                        IsolationLevel.READ_COMMITTED))
                 .isEqualTo(NOT_LEADER);
         assertThat(follower.replica.view().checkOffsetQuery(OptionalInt.empty()))
                 .isEqualTo(NOT_LEADER);

@@ -22,7 +22,9 @@ class LeaderFetchTest {
     private final ReplicaHarness replica = leading();
 
     private FetchDecision checkFetch(long offset) {
-        return replica.replica.view().checkFetch(offset, OptionalInt.empty(), 0);
+        return replica.replica
+                .view()
+                .checkFetch(offset, OptionalInt.empty(), 0, IsolationLevel.READ_COMMITTED);
     }
 
     @Test
@@ -45,7 +47,11 @@ class LeaderFetchTest {
         assertThat(checkFetch(4)).isEqualTo(new FetchDecision.OutOfRange());
         assertThat(checkFetch(-1)).isEqualTo(new FetchDecision.OutOfRange());
         assertThat(checkFetch(Long.MAX_VALUE)).isEqualTo(new FetchDecision.OutOfRange());
-        assertThat(replica.replica.view().checkFetch(1, OptionalInt.empty(), 2))
+        assertThat(
+                        replica.replica
+                                .view()
+                                .checkFetch(
+                                        1, OptionalInt.empty(), 2, IsolationLevel.READ_COMMITTED))
                 .isEqualTo(new FetchDecision.OutOfRange());
     }
 
@@ -53,9 +59,10 @@ class LeaderFetchTest {
     void staleLeaderReturnsNotLeaderInsteadOfOutOfRange() {
         var view = replica.replica.view();
 
-        assertThat(view.checkFetch(99, OptionalInt.of(2), 0))
+        assertThat(view.checkFetch(99, OptionalInt.of(2), 0, IsolationLevel.READ_COMMITTED))
                 .isEqualTo(new FetchDecision.Rejected(new NotLeaderHint(NODE, 1)));
-        assertThat(view.checkFetch(0, OptionalInt.of(1), 0)).isEqualTo(new FetchDecision.Wait());
+        assertThat(view.checkFetch(0, OptionalInt.of(1), 0, IsolationLevel.READ_COMMITTED))
+                .isEqualTo(new FetchDecision.Wait());
     }
 
     @Test
@@ -116,7 +123,11 @@ class LeaderFetchTest {
                 assignment(NODE, 4, 1, List.of(NODE, OTHER), List.of(NODE, OTHER)),
                 PartitionConfig.DEFAULT);
         assertThat(fresh.replica.view().isHighWatermarkCurrent()).isFalse();
-        assertThat(fresh.replica.view().checkFetch(0, OptionalInt.empty(), 0))
+        assertThat(
+                        fresh.replica
+                                .view()
+                                .checkFetch(
+                                        0, OptionalInt.empty(), 0, IsolationLevel.READ_COMMITTED))
                 .isEqualTo(new FetchDecision.Read(4));
 
         fresh.image(

@@ -106,9 +106,10 @@ class ReplicaFailureTest {
                 .containsEntry("f", new FetchDecision.Offline("flush failed"));
         assertThat(replica.highWatermark()).isEqualTo(2);
         var view = replica.replica.view();
-        assertThat(view.checkFetch(0, OptionalInt.empty(), 0)).isEqualTo(new FetchDecision.Read(2));
+        assertThat(view.checkFetch(0, OptionalInt.empty(), 0, IsolationLevel.READ_COMMITTED))
+                .isEqualTo(new FetchDecision.Read(2));
         assertThat(view.checkOffsetQuery(OptionalInt.empty())).isEqualTo(new FetchDecision.Read(2));
-        assertThat(view.checkFetch(2, OptionalInt.empty(), 0))
+        assertThat(view.checkFetch(2, OptionalInt.empty(), 0, IsolationLevel.READ_COMMITTED))
                 .isEqualTo(new FetchDecision.Offline("flush failed"));
     }
 
@@ -119,7 +120,11 @@ class ReplicaFailureTest {
         replica.flush();
         replica.step(new ReplicaEvent.Failed("flush failed", true));
         assertThat(replica.replica.view().isHighWatermarkCurrent()).isTrue();
-        assertThat(replica.replica.view().checkFetch(9, OptionalInt.empty(), 0))
+        assertThat(
+                        replica.replica
+                                .view()
+                                .checkFetch(
+                                        9, OptionalInt.empty(), 0, IsolationLevel.READ_COMMITTED))
                 .isEqualTo(new FetchDecision.OutOfRange());
 
         replica.image(leaderless(2), PartitionConfig.DEFAULT);
@@ -127,9 +132,17 @@ class ReplicaFailureTest {
         replica.image(leaderless(4), PartitionConfig.DEFAULT);
 
         assertThat(replica.replica.view().isHighWatermarkCurrent()).isFalse();
-        assertThat(replica.replica.view().checkFetch(9, OptionalInt.empty(), 0))
+        assertThat(
+                        replica.replica
+                                .view()
+                                .checkFetch(
+                                        9, OptionalInt.empty(), 0, IsolationLevel.READ_COMMITTED))
                 .isEqualTo(new FetchDecision.Offline("flush failed"));
-        assertThat(replica.replica.view().checkFetch(0, OptionalInt.empty(), 0))
+        assertThat(
+                        replica.replica
+                                .view()
+                                .checkFetch(
+                                        0, OptionalInt.empty(), 0, IsolationLevel.READ_COMMITTED))
                 .isEqualTo(new FetchDecision.Read(2));
     }
 
@@ -142,7 +155,11 @@ class ReplicaFailureTest {
         replica.image(leaderless(2), PartitionConfig.DEFAULT);
 
         assertThat(replica.replica.view().isHighWatermarkCurrent()).isFalse();
-        assertThat(replica.replica.view().checkFetch(6, OptionalInt.empty(), 0))
+        assertThat(
+                        replica.replica
+                                .view()
+                                .checkFetch(
+                                        6, OptionalInt.empty(), 0, IsolationLevel.READ_COMMITTED))
                 .isEqualTo(new FetchDecision.Offline("flush failed"));
     }
 
@@ -161,7 +178,11 @@ class ReplicaFailureTest {
 
         assertThat(replica.replica.view().role())
                 .isEqualTo(new ReplicaRole.Offline(NODE, 2, "broken", false, false));
-        assertThat(replica.replica.view().checkFetch(0, OptionalInt.empty(), 0))
+        assertThat(
+                        replica.replica
+                                .view()
+                                .checkFetch(
+                                        0, OptionalInt.empty(), 0, IsolationLevel.READ_COMMITTED))
                 .isEqualTo(new FetchDecision.Offline("broken"));
     }
 
@@ -218,7 +239,11 @@ class ReplicaFailureTest {
 
         assertThat(replica.outcome("a")).contains(new ProduceOutcome.Closed(true));
         assertThat(replica.completedFetches).containsEntry("f", new FetchDecision.Closed());
-        assertThat(replica.replica.view().checkFetch(0, OptionalInt.empty(), 0))
+        assertThat(
+                        replica.replica
+                                .view()
+                                .checkFetch(
+                                        0, OptionalInt.empty(), 0, IsolationLevel.READ_COMMITTED))
                 .isEqualTo(new FetchDecision.Closed());
     }
 

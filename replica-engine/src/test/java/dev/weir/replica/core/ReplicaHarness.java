@@ -232,7 +232,11 @@ final class ReplicaHarness {
     void park(String name, long offset, boolean allowFollower) {
         step(
                 new ReplicaEvent.ParkFetch(
-                        new Ticket(name), offset, OptionalInt.empty(), allowFollower));
+                        new Ticket(name),
+                        offset,
+                        OptionalInt.empty(),
+                        allowFollower,
+                        IsolationLevel.READ_COMMITTED));
     }
 
     /// Completes a flush of everything appended so far.

@@ -87,7 +87,11 @@ class ReplicatedHighWatermarkTest {
         var later = new ReplicaHarness(new RecoveredLogState(0, 9, 9, 3, 4), ReplicaLimits.DEFAULT);
         later.image(assignment(NODE, 4, 1, BOTH, BOTH), config(Durability.FSYNC, 2));
         assertThat(later.replica.view().isHighWatermarkCurrent()).isFalse();
-        assertThat(later.replica.view().checkFetch(0, OptionalInt.empty(), 0))
+        assertThat(
+                        later.replica
+                                .view()
+                                .checkFetch(
+                                        0, OptionalInt.empty(), 0, IsolationLevel.READ_COMMITTED))
                 .isEqualTo(new FetchDecision.Read(4));
         later.open(OTHER, 7, 4, 9, 3);
 

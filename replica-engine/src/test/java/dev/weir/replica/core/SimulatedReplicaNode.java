@@ -136,6 +136,11 @@ final class SimulatedReplicaNode implements ReplicaLogView {
     }
 
     @Override
+    public long lastStableOffset(long highWatermark) {
+        return highWatermark;
+    }
+
+    @Override
     public int latestEpoch() {
         return epochs.latestEpoch().orElse(-1);
     }

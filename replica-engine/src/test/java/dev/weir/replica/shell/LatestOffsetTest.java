@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.Durability;
+import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
 
 import org.junit.jupiter.api.Test;
@@ -70,7 +71,10 @@ class LatestOffsetTest {
 
     private List<ListOffsetsOutcome> queryLatest() {
         var outcomes = new ArrayList<ListOffsetsOutcome>();
-        fixture.partition.listOffsets(new OffsetQuery.Latest(), OptionalInt.empty(), outcomes::add);
+        fixture.partition.listOffsets(
+                new OffsetQuery.Latest(IsolationLevel.READ_COMMITTED),
+                OptionalInt.empty(),
+                outcomes::add);
         return outcomes;
     }
 

@@ -19,6 +19,7 @@ import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.Durability;
+import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.NotLeaderHint;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.core.PartitionConfig;
@@ -178,7 +179,9 @@ class LocalPartitionTest {
         var outcomes = new ArrayList<FetchOutcome>();
 
         fixture.partition.fetch(
-                new FetchParams(0, 100, OptionalInt.empty(), false, true), outcomes::add);
+                new FetchParams(
+                        0, 100, OptionalInt.empty(), false, true, IsolationLevel.READ_COMMITTED),
+                outcomes::add);
 
         assertThat(outcomes).singleElement().isInstanceOf(FetchOutcome.Corrupt.class);
     }
@@ -226,7 +229,9 @@ class LocalPartitionTest {
         var outcomes = new ArrayList<FetchOutcome>();
         var pending =
                 fixture.partition.fetch(
-                        new FetchParams(0, 100, OptionalInt.empty(), true), outcomes::add);
+                        new FetchParams(
+                                0, 100, OptionalInt.empty(), true, IsolationLevel.READ_COMMITTED),
+                        outcomes::add);
 
         assertThat(pending.cancel()).isTrue();
         assertThat(pending.cancel()).isFalse();
@@ -256,27 +261,31 @@ class LocalPartitionTest {
         fixture.settle();
 
         assertThat(list(new OffsetQuery.Earliest())).isEqualTo(found(0, OptionalLong.empty()));
-        assertThat(list(new OffsetQuery.Latest())).isEqualTo(found(4, OptionalLong.empty()));
+        assertThat(list(new OffsetQuery.Latest(IsolationLevel.READ_COMMITTED)))
+                .isEqualTo(found(4, OptionalLong.empty()));
         var time = TestBatches.WALL_MS + 102;
-        assertThat(list(new OffsetQuery.ForTimestamp(time)))
+        assertThat(list(new OffsetQuery.ForTimestamp(time, IsolationLevel.READ_COMMITTED)))
                 .isEqualTo(found(2, OptionalLong.of(time)));
-        assertThat(list(new OffsetQuery.ForTimestamp(time + 1)))
+        assertThat(list(new OffsetQuery.ForTimestamp(time + 1, IsolationLevel.READ_COMMITTED)))
                 .isEqualTo(found(3, OptionalLong.of(TestBatches.WALL_MS + 200)));
-        assertThat(list(new OffsetQuery.ForTimestamp(TestBatches.WALL_MS + 201)))
+        assertThat(
+                        list(
+                                new OffsetQuery.ForTimestamp(
+                                        TestBatches.WALL_MS + 201, IsolationLevel.READ_COMMITTED)))
                 .isEqualTo(found(4, OptionalLong.empty()));
     }
 
     @Test
     void listsOffsetOfMaxTimestamp() {
-        assertThat(list(new OffsetQuery.MaxTimestamp()))
-                .isEqualTo(new ListOffsetsOutcome.Found(0, OptionalLong.empty(), 1, 0, 0));
+        assertThat(list(new OffsetQuery.MaxTimestamp(IsolationLevel.READ_COMMITTED)))
+                .isEqualTo(new ListOffsetsOutcome.Found(0, OptionalLong.empty(), 1, 0, 0, 0));
         fixture.produce("a", TestBatches.at(TestBatches.WALL_MS + 100, "1", "2"), Acks.ALL);
         fixture.produce("b", TestBatches.at(TestBatches.WALL_MS + 101, "3"), Acks.ALL);
         fixture.produce("c", TestBatches.at(TestBatches.WALL_MS, "4"), Acks.ALL);
         fixture.settle();
 
         // Two records have the maximum timestamp, and the first is returned.
-        assertThat(list(new OffsetQuery.MaxTimestamp()))
+        assertThat(list(new OffsetQuery.MaxTimestamp(IsolationLevel.READ_COMMITTED)))
                 .isEqualTo(found(1, OptionalLong.of(TestBatches.WALL_MS + 101)));
     }
 
@@ -286,7 +295,7 @@ class LocalPartitionTest {
         fixture.settle();
 
         assertThat(list(new OffsetQuery.EndOfEpoch(1)))
-                .isEqualTo(new ListOffsetsOutcome.Found(1, OptionalLong.empty(), 1, 0, 1));
+                .isEqualTo(new ListOffsetsOutcome.Found(1, OptionalLong.empty(), 1, 0, 1, 1));
         assertThat(list(new OffsetQuery.EndOfEpoch(2))).isEqualTo(new ListOffsetsOutcome.Unknown());
     }
 
@@ -298,14 +307,17 @@ class LocalPartitionTest {
         fixture.produce("b", TestBatches.compressedAt(TestBatches.WALL_MS + 100, values), Acks.ALL);
         fixture.settle();
 
-        assertThat(list(new OffsetQuery.ForTimestamp(TestBatches.WALL_MS + 150)))
+        assertThat(
+                        list(
+                                new OffsetQuery.ForTimestamp(
+                                        TestBatches.WALL_MS + 150, IsolationLevel.READ_COMMITTED)))
                 .isEqualTo(
                         new ListOffsetsOutcome.Found(
-                                51, OptionalLong.of(TestBatches.WALL_MS + 150), 1, 0, 101));
+                                51, OptionalLong.of(TestBatches.WALL_MS + 150), 1, 0, 101, 101));
     }
 
     private static ListOffsetsOutcome found(long offset, OptionalLong timestampMs) {
-        return new ListOffsetsOutcome.Found(offset, timestampMs, 1, 0, 4);
+        return new ListOffsetsOutcome.Found(offset, timestampMs, 1, 0, 4, 4);
     }
 
     private ListOffsetsOutcome list(OffsetQuery query) {
@@ -318,8 +330,13 @@ class LocalPartitionTest {
     void rejectsReaderWithNewerEpoch() {
         var outcomes = new ArrayList<Object>();
 
-        fixture.partition.fetch(new FetchParams(99, 100, OptionalInt.of(2), true), outcomes::add);
-        fixture.partition.listOffsets(new OffsetQuery.Latest(), OptionalInt.of(2), outcomes::add);
+        fixture.partition.fetch(
+                new FetchParams(99, 100, OptionalInt.of(2), true, IsolationLevel.READ_COMMITTED),
+                outcomes::add);
+        fixture.partition.listOffsets(
+                new OffsetQuery.Latest(IsolationLevel.READ_COMMITTED),
+                OptionalInt.of(2),
+                outcomes::add);
 
         var hint = new NotLeaderHint(1, 1);
         assertThat(outcomes)
@@ -540,7 +557,7 @@ class LocalPartitionTest {
                     throw new IllegalStateException("listener");
                 });
         fixture.partition.fetch(
-                new FetchParams(0, 100, OptionalInt.empty(), true),
+                new FetchParams(0, 100, OptionalInt.empty(), true, IsolationLevel.READ_COMMITTED),
                 _ -> {
                     throw new IllegalStateException("listener");
                 });

@@ -20,6 +20,7 @@ import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.AssignmentBuilder;
 import dev.weir.replica.core.Durability;
+import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ProduceReceipt;
@@ -149,7 +150,13 @@ public final class PartitionFixture {
     List<FetchOutcome> fetch(long offset, boolean waitForData) {
         var outcomes = new ArrayList<FetchOutcome>();
         partition.fetch(
-                new FetchParams(offset, 1 << 20, OptionalInt.empty(), waitForData), outcomes::add);
+                new FetchParams(
+                        offset,
+                        1 << 20,
+                        OptionalInt.empty(),
+                        waitForData,
+                        IsolationLevel.READ_COMMITTED),
+                outcomes::add);
         return outcomes;
     }
 

@@ -27,6 +27,7 @@ import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AlterIsrOutcome;
 import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.AssignmentBuilder;
+import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.NotLeaderHint;
 import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.core.PartitionConfig;
@@ -139,7 +140,13 @@ class DataDirectoryTest {
         while (next < partition.status().highWatermark()) {
             var result = new CompletableFuture<FetchOutcome>();
             partition.fetch(
-                    new FetchParams(next, 1 << 20, OptionalInt.empty(), true), result::complete);
+                    new FetchParams(
+                            next,
+                            1 << 20,
+                            OptionalInt.empty(),
+                            true,
+                            IsolationLevel.READ_COMMITTED),
+                    result::complete);
             var data = (FetchOutcome.Data) result.orTimeout(20, TimeUnit.SECONDS).join();
             values.addAll(TestBatches.values(data.slice().buffer()));
             next = data.slice().nextOffset();
@@ -366,7 +373,9 @@ class DataDirectoryTest {
             directory.partitions().apply(1, assigned(1, 1, 0));
             var removed = partition(directory, 0);
             accepted(removed, "a");
-            var fetch = new FetchParams(1, 1_000, OptionalInt.empty(), true);
+            var fetch =
+                    new FetchParams(
+                            1, 1_000, OptionalInt.empty(), true, IsolationLevel.READ_COMMITTED);
             var waiting = new CompletableFuture<FetchOutcome>();
             var late = new CompletableFuture<FetchOutcome>();
             var _ = removed.fetch(fetch, waiting::complete);
@@ -730,7 +739,9 @@ class DataDirectoryTest {
             assertThat(read(partition(directory, 1), 0)).containsExactly("b");
             assertThat(broken.status().offlineReason()).isPresent();
             assertThat(produce(broken, "x")).isInstanceOf(ProduceOutcome.LogDirOffline.class);
-            broken.fetch(new FetchParams(0, 9, OptionalInt.empty(), true), outcomes::add);
+            broken.fetch(
+                    new FetchParams(0, 9, OptionalInt.empty(), true, IsolationLevel.READ_COMMITTED),
+                    outcomes::add);
             assertThat(outcomes.getFirst()).isInstanceOf(FetchOutcome.LogDirOffline.class);
             assertThat(directory.hasFailed()).isFalse();
         }

@@ -20,6 +20,7 @@ import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.ReplicaLinks;
 import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.AssignmentBuilder;
+import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.PushedBatches;
 import dev.weir.replica.core.ReplicaMessage;
@@ -145,7 +146,15 @@ class InitialCopyRecoveryTest {
         apply(leaderEpoch + 1, 1, 1);
         await(() -> partition().status().leading() && partition().status().highWatermark() == 4);
         var result = new CompletableFuture<FetchOutcome>();
-        partition().fetch(new FetchParams(0, 1 << 20, OptionalInt.empty(), true), result::complete);
+        partition()
+                .fetch(
+                        new FetchParams(
+                                0,
+                                1 << 20,
+                                OptionalInt.empty(),
+                                true,
+                                IsolationLevel.READ_COMMITTED),
+                        result::complete);
         var slice = ((FetchOutcome.Data) result.orTimeout(20, TimeUnit.SECONDS).join()).slice();
         try {
             return TestBatches.values(slice.buffer());

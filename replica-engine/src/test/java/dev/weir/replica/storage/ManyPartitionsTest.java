@@ -15,6 +15,7 @@ import dev.weir.replica.Partition;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.AssignmentBuilder;
+import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.shell.TestBatches;
@@ -186,7 +187,10 @@ class ManyPartitionsTest {
 
     private static String firstValue(Partition partition) {
         var result = new CompletableFuture<FetchOutcome>();
-        partition.fetch(new FetchParams(0, 1 << 20, OptionalInt.empty(), true), result::complete);
+        partition.fetch(
+                new FetchParams(
+                        0, 1 << 20, OptionalInt.empty(), true, IsolationLevel.READ_COMMITTED),
+                result::complete);
         var data = (FetchOutcome.Data) result.orTimeout(20, TimeUnit.SECONDS).join();
         try {
             return TestBatches.values(data.slice().buffer()).getFirst();

@@ -65,6 +65,7 @@ import dev.weir.broker.security.RequestedPartition;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.metadata.controller.core.CommandResult.VotersUpdated;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
+import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
 
 import io.grpc.stub.StreamObserver;
@@ -232,11 +233,14 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
     private static ReadStartPosition deleteBefore(StartPosition before) {
         return switch (before.getPositionCase()) {
             case EARLIEST -> new ReadStartPosition.Lookup(new OffsetQuery.Earliest());
-            case LATEST -> new ReadStartPosition.Lookup(new OffsetQuery.Latest());
+            case LATEST ->
+                    new ReadStartPosition.Lookup(
+                            new OffsetQuery.Latest(IsolationLevel.READ_COMMITTED));
             case OFFSET -> new ReadStartPosition.At(before.getOffset());
             case TIMESTAMP_MS ->
                     new ReadStartPosition.Lookup(
-                            new OffsetQuery.ForTimestamp(before.getTimestampMs()));
+                            new OffsetQuery.ForTimestamp(
+                                    before.getTimestampMs(), IsolationLevel.READ_COMMITTED));
             case POSITION_NOT_SET ->
                     throw new ApiException(
                             ApiError.badField(

@@ -18,6 +18,7 @@ import dev.weir.broker.grpc.ExpiringStream;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.routing.PartitionCountNotifier.PartitionCount;
+import dev.weir.broker.routing.wire.IsolationLevelProtos;
 import dev.weir.broker.routing.wire.PartitionCountProtos;
 import dev.weir.broker.routing.wire.StartPositionProtos;
 import dev.weir.broker.security.RequestContext;
@@ -79,15 +80,17 @@ final class GrpcFetchStream implements StreamObserver<FetchRequest>, FetchStream
                             TopicRefs.key(request.getTopic()),
                             request.getPartition(),
                             optional(request.hasLeaderEpoch(), request.getLeaderEpoch()));
+            var isolation = IsolationLevelProtos.fromProto(request.getIsolationLevelValue());
             stream.subscribe(
                     request.getSubscriptionId(),
                     new SubscriptionRequest(
                             partition,
-                            StartPositionProtos.fromProto("start", request.getStart()),
+                            StartPositionProtos.fromProto("start", request.getStart(), isolation),
                             request.getMaxBytes(),
                             request.getRack(),
                             request.getFromFollower(),
-                            optional(request.hasTopicPartitions(), request.getTopicPartitions())));
+                            optional(request.hasTopicPartitions(), request.getTopicPartitions()),
+                            isolation));
         } catch (ApiException e) {
             stream.rejectSubscription(request.getSubscriptionId(), e.error());
         }
@@ -176,6 +179,7 @@ final class GrpcFetchStream implements StreamObserver<FetchRequest>, FetchStream
         return FetchResponse.newBuilder()
                 .setSubscriptionId(id)
                 .setHighWatermark(bounds.highWatermark())
+                .setLastStableOffset(bounds.lastStableOffset())
                 .setLogStartOffset(bounds.logStartOffset())
                 .setLeaderEpoch(bounds.leaderEpoch());
     }

@@ -2,13 +2,18 @@
 package dev.weir.broker.kafka.records;
 
 import dev.weir.log.LogSlice;
+import dev.weir.log.producer.AbortedTransaction;
 import dev.weir.replica.FetchListener;
+import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
 import dev.weir.replica.Partition;
+import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.PendingFetch;
+import dev.weir.replica.core.IsolationLevel;
 
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -33,10 +38,12 @@ final class CachedPartition {
     private long offset;
     private int maxBytes = 1;
     private int leaderEpoch;
+    private IsolationLevel isolation = IsolationLevel.READ_UNCOMMITTED;
 
     /// The offsets last sent to the client, or -1 if it must be sent them again.
     private long lastSentHighWatermark = -1;
 
+    private long lastSentLastStableOffset = -1;
     private long lastSentLogStartOffset = -1;
 
     /// The records for the response. This object owns the slice.
@@ -89,7 +96,8 @@ final class CachedPartition {
     }
 
     /// Resets the per-response state and returns this partition's entry for a new response.
-    PartitionData startResponse(byte isolationLevel) {
+    PartitionData startResponse(IsolationLevel requested) {
+        isolation = requested;
         observedBytes = 0;
         observedEndOffset = offset;
         isResolved = false;
@@ -100,7 +108,8 @@ final class CachedPartition {
                         .setRecords(MemoryRecords.EMPTY)
                         // read_committed clients expect an empty list; read_uncommitted clients
                         // expect null.
-                        .setAbortedTransactions(isolationLevel == 0 ? null : List.of());
+                        .setAbortedTransactions(
+                                isolation == IsolationLevel.READ_UNCOMMITTED ? null : List.of());
         return responseData;
     }
 
@@ -136,8 +145,8 @@ final class CachedPartition {
         if (found.isUnopened()) {
             return true;
         }
-        setBounds(status.highWatermark(), status.logStartOffset());
-        return offset != status.highWatermark();
+        setBounds(status);
+        return offset != isolation.endOffset(status.highWatermark(), status.lastStableOffset());
     }
 
     private Partition replica() {
@@ -147,10 +156,22 @@ final class CachedPartition {
         return replica;
     }
 
-    void setBounds(long highWatermark, long logStartOffset) {
+    void setBounds(PartitionStatus status) {
+        setBounds(status.highWatermark(), status.lastStableOffset(), status.logStartOffset());
+    }
+
+    void setBounds(FetchOutcome.Data data) {
+        setBounds(data.highWatermark(), data.lastStableOffset(), data.logStartOffset());
+    }
+
+    void clearBounds() {
+        setBounds(-1, -1, -1);
+    }
+
+    private void setBounds(long highWatermark, long lastStableOffset, long logStartOffset) {
         responseData
                 .setHighWatermark(highWatermark)
-                .setLastStableOffset(highWatermark)
+                .setLastStableOffset(lastStableOffset)
                 .setLogStartOffset(logStartOffset);
     }
 
@@ -174,7 +195,9 @@ final class CachedPartition {
                                 Math.max(1, limitBytes),
                                 OptionalInt.empty(),
                                 waits,
-                                allowsFollower),
+                                allowsFollower,
+                                isolation,
+                                true),
                         listener);
     }
 
@@ -205,9 +228,21 @@ final class CachedPartition {
         }
     }
 
-    /// Takes ownership of a slice for the response.
-    void hold(LogSlice read) {
-        slice = read;
+    /// Takes ownership of a read's slice for the response, and lists its aborted transactions.
+    void hold(FetchOutcome.Data read) {
+        slice = read.slice();
+        if (isolation == IsolationLevel.READ_COMMITTED) {
+            responseData.setAbortedTransactions(
+                    read.aborted().isEmpty()
+                            ? List.of()
+                            : read.aborted().stream().map(CachedPartition::toKafka).toList());
+        }
+    }
+
+    private static FetchResponseData.AbortedTransaction toKafka(AbortedTransaction aborted) {
+        return new FetchResponseData.AbortedTransaction()
+                .setProducerId(aborted.producerId())
+                .setFirstOffset(aborted.firstOffset());
     }
 
     /// Records a slice's size and end offset, and releases it.
@@ -260,10 +295,12 @@ final class CachedPartition {
                         || responseData.preferredReadReplica() >= 0
                         || responseData.records().sizeInBytes() > 0
                         || responseData.highWatermark() != lastSentHighWatermark
+                        || responseData.lastStableOffset() != lastSentLastStableOffset
                         || responseData.logStartOffset() != lastSentLogStartOffset;
         // After an error, the offsets must be sent again.
         boolean isOk = responseData.errorCode() == Errors.NONE.code();
         lastSentHighWatermark = isOk ? responseData.highWatermark() : -1;
+        lastSentLastStableOffset = isOk ? responseData.lastStableOffset() : -1;
         lastSentLogStartOffset = isOk ? responseData.logStartOffset() : -1;
         return hasChanged;
     }

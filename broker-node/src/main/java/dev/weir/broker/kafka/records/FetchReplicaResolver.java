@@ -86,7 +86,7 @@ record FetchReplicaResolver(FetchService service, LeaderHintResolver leaders) {
                 || !redirects.tryRedirect(replica.id(), offset)) {
             return false;
         }
-        cached.setBounds(status.highWatermark(), status.logStartOffset());
+        cached.setBounds(status);
         cached.responseData().setPreferredReadReplica(preferred.get().nodeId());
         return true;
     }

@@ -8,6 +8,7 @@ import dev.weir.log.LogSlice;
 import dev.weir.mailbox.SerialExecutor;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.replica.FetchOutcome;
+import dev.weir.replica.core.IsolationLevel;
 
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.protocol.Errors;
@@ -51,6 +52,7 @@ final class FetchSession {
     /// last, for fairness. All other partitions are waiting for data or being read.
     private final LinkedHashSet<CachedPartition> ready = new LinkedHashSet<>();
 
+    private IsolationLevel isolation = IsolationLevel.READ_UNCOMMITTED;
     private boolean isCached;
     private volatile int partitionCount;
     private @Nullable InFlightFetch current;
@@ -74,6 +76,7 @@ final class FetchSession {
                         respond(current);
                     }
                     current = next;
+                    setIsolation(next.isolation());
                     update(next.request());
                     partitionCount = partitions.size();
                     if (partitions.isEmpty()) {
@@ -103,6 +106,15 @@ final class FetchSession {
                         clear();
                     }
                 });
+    }
+
+    /// Restarts the waiting reads if the client changes its isolation level within the session.
+    private void setIsolation(IsolationLevel requested) {
+        if (requested != isolation) {
+            isolation = requested;
+            partitions.values().forEach(CachedPartition::cancel);
+            ready.addAll(partitions.values());
+        }
     }
 
     private void update(FetchRequestData request) {
@@ -191,8 +203,8 @@ final class FetchSession {
             return;
         }
         if (outcome instanceof FetchOutcome.Data data) {
-            cached.setBounds(data.highWatermark(), data.logStartOffset());
-            if (!inFlight.tryHold(cached, data.slice())) {
+            cached.setBounds(data);
+            if (!inFlight.tryHold(cached, data)) {
                 queue.addFirst(cached);
                 awaitMemory(inFlight, queue, data.slice());
                 return;
@@ -265,10 +277,10 @@ final class FetchSession {
             release(outcome);
             inFlight.requireResponse();
         } else if (outcome instanceof FetchOutcome.Data data) {
-            cached.setBounds(data.highWatermark(), data.logStartOffset());
+            cached.setBounds(data);
             boolean isSatisfied =
                     cached.isFresh() && data.slice().sizeBytes() >= inFlight.minBytes();
-            if (!isSatisfied || !inFlight.tryHold(cached, data.slice())) {
+            if (!isSatisfied || !inFlight.tryHold(cached, data)) {
                 cached.observe(data.slice());
             }
         } else {
@@ -303,7 +315,7 @@ final class FetchSession {
         }
         var error = FetchErrorMapper.of(outcome, inFlight.call().version());
         if (error != Errors.NONE) {
-            cached.setBounds(-1, -1);
+            cached.clearBounds();
             cached.responseData().setErrorCode(error.code()).setAbortedTransactions(null);
         }
         inFlight.requireResponse();

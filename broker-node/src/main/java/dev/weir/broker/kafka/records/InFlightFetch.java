@@ -5,6 +5,8 @@ import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogSlice;
+import dev.weir.replica.FetchOutcome;
+import dev.weir.replica.core.IsolationLevel;
 
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -87,6 +89,10 @@ final class InFlightFetch {
         return request;
     }
 
+    IsolationLevel isolation() {
+        return KafkaIsolationLevels.of(request.isolationLevel());
+    }
+
     KafkaCall call() {
         return call;
     }
@@ -119,7 +125,7 @@ final class InFlightFetch {
     /// Adds a partition to this fetch and starts its response entry, unless it was already added.
     void touch(CachedPartition partition) {
         if (touched.add(partition)) {
-            partition.startResponse(request.isolationLevel());
+            partition.startResponse(isolation());
         }
     }
 
@@ -150,12 +156,13 @@ final class InFlightFetch {
     /// Reserves memory for a slice and transfers it to its partition for the response.
     ///
     /// @return `false` if there is no memory; the caller then still owns the slice
-    boolean tryHold(CachedPartition partition, LogSlice slice) {
+    boolean tryHold(CachedPartition partition, FetchOutcome.Data read) {
+        var slice = read.slice();
         if (!memory.tryAdd(slice.memoryBytes())) {
             return false;
         }
         heldBytes += slice.sizeBytes();
-        partition.hold(slice);
+        partition.hold(read);
         return true;
     }
 

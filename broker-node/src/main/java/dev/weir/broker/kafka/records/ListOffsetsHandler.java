@@ -5,6 +5,7 @@ import dev.weir.broker.fetch.FetchService;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.replica.ListOffsetsOutcome;
+import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
 
 import org.apache.kafka.common.message.ListOffsetsRequestData;
@@ -47,6 +48,7 @@ public final class ListOffsetsHandler implements KafkaApiHandler<ListOffsetsRequ
     public void handle(ListOffsetsRequestData request, KafkaCall call) {
         var response = new ListOffsetsResponseData();
         var lookups = new OffsetLookupBatch(service, call, response);
+        var isolation = KafkaIsolationLevels.of(request.isolationLevel());
         for (var topic : byTopic(request).entrySet()) {
             var result = new ListOffsetsTopicResponse().setName(topic.getKey());
             response.topics().add(result);
@@ -59,7 +61,12 @@ public final class ListOffsetsHandler implements KafkaApiHandler<ListOffsetsRequ
                 result.partitions()
                         .add(
                                 error == Errors.NONE
-                                        ? lookUp(topic.getKey(), partition, lookups, call.version())
+                                        ? lookUp(
+                                                topic.getKey(),
+                                                partition,
+                                                isolation,
+                                                lookups,
+                                                call.version())
                                         : new ListOffsetsPartitionResponse()
                                                 .setPartitionIndex(partition.partitionIndex())
                                                 .setErrorCode(error.code()));
@@ -95,11 +102,12 @@ public final class ListOffsetsHandler implements KafkaApiHandler<ListOffsetsRequ
     private static ListOffsetsPartitionResponse lookUp(
             String topic,
             ListOffsetsPartition requested,
+            IsolationLevel isolation,
             OffsetLookupBatch lookups,
             short version) {
         var result =
                 new ListOffsetsPartitionResponse().setPartitionIndex(requested.partitionIndex());
-        var query = query(requested.timestamp());
+        var query = query(requested.timestamp(), isolation);
         // Even without an offset to report, the partition must exist and be led by this node.
         lookups.lookUp(
                 topic,
@@ -115,14 +123,14 @@ public final class ListOffsetsHandler implements KafkaApiHandler<ListOffsetsRequ
 
     /// Returns the query for a timestamp, or empty for tiered storage offsets, which Weir does not
     /// have.
-    private static Optional<OffsetQuery> query(long timestamp) {
+    private static Optional<OffsetQuery> query(long timestamp, IsolationLevel isolation) {
         if (timestamp >= 0) {
-            return Optional.of(new OffsetQuery.ForTimestamp(timestamp));
+            return Optional.of(new OffsetQuery.ForTimestamp(timestamp, isolation));
         }
         return switch ((int) Math.max(timestamp, Integer.MIN_VALUE)) {
-            case LATEST -> Optional.of(new OffsetQuery.Latest());
+            case LATEST -> Optional.of(new OffsetQuery.Latest(isolation));
             case EARLIEST, EARLIEST_LOCAL -> Optional.of(new OffsetQuery.Earliest());
-            case MAX_TIMESTAMP -> Optional.of(new OffsetQuery.MaxTimestamp());
+            case MAX_TIMESTAMP -> Optional.of(new OffsetQuery.MaxTimestamp(isolation));
             default -> Optional.empty();
         };
     }

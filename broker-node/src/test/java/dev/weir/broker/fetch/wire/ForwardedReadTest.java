@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.FoundRecord;
 import dev.weir.api.v1.Header;
+import dev.weir.api.v1.IsolationLevel;
 import dev.weir.api.v1.ReadRequest;
 import dev.weir.api.v1.ReadResponse;
 import dev.weir.api.v1.SearchRequest;
@@ -55,6 +56,7 @@ class ForwardedReadTest {
                     .addRecords(StoredRecord.newBuilder().setValue(TEXT))
                     .setNextOffset(3)
                     .setHighWatermark(4)
+                    .setLastStableOffset(3)
                     .setLogStartOffset(5)
                     .setLeaderEpoch(6)
                     .build();
@@ -77,9 +79,11 @@ class ForwardedReadTest {
                     .setSearchedBackToMs(6)
                     .setLogStartOffset(7)
                     .setHighWatermark(8)
+                    .setLastStableOffset(7)
                     .setSkippedRecords(9)
                     .build();
 
+    private volatile ReadResponse readResponse = READ;
     private final List<Object> received = new ArrayList<>();
     private final InProcessGrpcServer leader =
             new InProcessGrpcServer(
@@ -105,6 +109,7 @@ class ForwardedReadTest {
                         .setMaxRecords(2)
                         .setMaxBytes(3)
                         .setMaxWaitMs(4)
+                        .setIsolationLevel(IsolationLevel.ISOLATION_LEVEL_READ_UNCOMMITTED)
                         .setLeaderEpoch(5)
                         .build();
 
@@ -129,6 +134,7 @@ class ForwardedReadTest {
                         .setSinceMs(2)
                         .setMaxRecords(3)
                         .setMaxValueBytes(4)
+                        .setIsolationLevel(IsolationLevel.ISOLATION_LEVEL_READ_UNCOMMITTED)
                         .build();
 
         var result =
@@ -142,6 +148,21 @@ class ForwardedReadTest {
         assertThat(received).containsExactly(request);
     }
 
+    @Test
+    void readFromLeaderOfOlderVersionIsStableUpToHighWatermark() {
+        readResponse = READ.toBuilder().clearLastStableOffset().build();
+        var request = ReadRequest.newBuilder().setStart(StartPosition.newBuilder().setOffset(1));
+
+        var result =
+                node.service.read(
+                        TestCallers.ANONYMOUS,
+                        target(OptionalInt.empty()),
+                        ReadCodec.query(request.build()),
+                        memory);
+
+        assertThat(result.join().bounds().lastStableOffset()).isEqualTo(READ.getHighWatermark());
+    }
+
     private static ReadTarget target(OptionalInt leaderEpoch) {
         return new ReadTarget(TopicRefs.key(TOPIC), 0, leaderEpoch);
     }
@@ -151,7 +172,7 @@ class ForwardedReadTest {
         @Override
         public void read(ReadRequest request, StreamObserver<ReadResponse> observer) {
             received.add(request);
-            observer.onNext(READ);
+            observer.onNext(readResponse);
             observer.onCompleted();
         }
 

@@ -70,6 +70,7 @@ import dev.weir.broker.security.TestCallers;
 import dev.weir.broker.status.ClusterStatusService.ChangeQuery;
 import dev.weir.broker.status.wire.ListChangesCodec;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
 
 import io.grpc.CallOptions;
@@ -135,16 +136,22 @@ class ForwardedMessagesTest {
         var changes = new ChangeQuery(1, 1, "", false, 1);
 
         response(
-                fill(ReadResponse.newBuilder()),
+                fill(ReadResponse.newBuilder()).setLastStableOffset(1),
                 () -> ReadCodec.call(peers, 1, CALLER, target, read),
                 ReadCodec::response);
         response(
-                fill(SearchResponse.newBuilder()),
+                fill(SearchResponse.newBuilder()).setLastStableOffset(1),
                 () -> SearchCodec.call(peers, 1, CALLER, target, search),
                 SearchCodec::response);
         response(
-                fill(ListOffsetsResponse.newBuilder()),
-                () -> ListOffsetsCodec.call(peers, 1, CALLER, target, new OffsetQuery.Latest()),
+                fill(ListOffsetsResponse.newBuilder()).setLastStableOffset(1),
+                () ->
+                        ListOffsetsCodec.call(
+                                peers,
+                                1,
+                                CALLER,
+                                target,
+                                new OffsetQuery.Latest(IsolationLevel.READ_COMMITTED)),
                 ListOffsetsCodec::response);
         response(
                 fill(ListChangesResponse.newBuilder()),
@@ -362,8 +369,8 @@ class ForwardedMessagesTest {
     @Test
     void messagesWithoutARoundTripHaveNoNewFields() {
         Map.ofEntries(
-                        Map.entry(Subscribe.getDescriptor(), 9),
-                        Map.entry(FetchResponse.getDescriptor(), 9),
+                        Map.entry(Subscribe.getDescriptor(), 10),
+                        Map.entry(FetchResponse.getDescriptor(), 10),
                         Map.entry(ProduceRequest.getDescriptor(), 9),
                         // Only the node that the client contacts sets throttle_time_ms.
                         Map.entry(ProduceResponse.getDescriptor(), 6),

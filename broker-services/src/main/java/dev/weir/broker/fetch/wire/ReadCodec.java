@@ -9,6 +9,7 @@ import dev.weir.broker.fetch.ReadQuery;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.routing.RouteTarget;
+import dev.weir.broker.routing.wire.IsolationLevelProtos;
 import dev.weir.broker.routing.wire.StartPositionProtos;
 import dev.weir.broker.security.RequestContext;
 
@@ -31,6 +32,7 @@ public final class ReadCodec {
                         .setTopic(TopicRefs.ref(target.partition().topicId()))
                         .setPartition(target.partition().partition())
                         .setStart(StartPositionProtos.toProto(query.start()))
+                        .setIsolationLevel(IsolationLevelProtos.toProto(query.isolation()))
                         .setMaxRecords(query.maxRecords())
                         .setMaxBytes(query.maxBytes())
                         .setMaxWaitMs(query.maxWaitMs());
@@ -43,9 +45,14 @@ public final class ReadCodec {
     ///
     /// @throws ApiException `INVALID_REQUEST` if the start is missing or a limit is negative
     public static ReadQuery query(ReadRequest request) {
-        var start = StartPositionProtos.fromProto("start", request.getStart());
+        var isolation = IsolationLevelProtos.fromProto(request.getIsolationLevelValue());
+        var start = StartPositionProtos.fromProto("start", request.getStart(), isolation);
         return new ReadQuery(
-                start, request.getMaxRecords(), request.getMaxBytes(), request.getMaxWaitMs());
+                start,
+                request.getMaxRecords(),
+                request.getMaxBytes(),
+                request.getMaxWaitMs(),
+                isolation);
     }
 
     public static ReadResponse response(ReadQuery.Result result) {
@@ -53,6 +60,7 @@ public final class ReadCodec {
                 .addAllRecords(result.records().stream().map(RecordProtos::wrap).toList())
                 .setNextOffset(result.nextOffset())
                 .setHighWatermark(result.bounds().highWatermark())
+                .setLastStableOffset(result.bounds().lastStableOffset())
                 .setLogStartOffset(result.bounds().logStartOffset())
                 .setLeaderEpoch(result.bounds().leaderEpoch())
                 .build();
@@ -64,6 +72,9 @@ public final class ReadCodec {
                 response.getNextOffset(),
                 new ReadBounds(
                         response.getHighWatermark(),
+                        response.hasLastStableOffset()
+                                ? response.getLastStableOffset()
+                                : response.getHighWatermark(),
                         response.getLogStartOffset(),
                         response.getLeaderEpoch()));
     }

@@ -10,6 +10,7 @@ import dev.weir.client.net.ActivityInterceptor;
 import dev.weir.client.net.TransferProgress;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.StreamTimer;
+import dev.weir.replica.core.IsolationLevel;
 
 import io.grpc.CallOptions;
 import io.grpc.ClientInterceptors;
@@ -48,7 +49,11 @@ public final class RepairFetcher {
     ///
     /// @return a future that fails if the node is unreachable, returns an error or stops sending
     public CompletableFuture<ByteBuffer> read(
-            int nodeId, TopicIdPartition partition, long offset, int maxBytes) {
+            int nodeId,
+            TopicIdPartition partition,
+            long offset,
+            int maxBytes,
+            IsolationLevel isolation) {
         var channel = peers.channel(nodeId, self.withDeadline(StreamTimer.nowMs() + DEADLINE_MS));
         if (channel.isEmpty()) {
             return CompletableFuture.failedFuture(
@@ -57,7 +62,7 @@ public final class RepairFetcher {
         var connection = new ActivityInterceptor();
         var subscribe =
                 UpstreamFetchStream.subscription(
-                                partition, new ReadStartPosition.At(offset), maxBytes)
+                                partition, new ReadStartPosition.At(offset), maxBytes, isolation)
                         .setSubscriptionId(SUBSCRIPTION_ID)
                         .setFromFollower(true);
         var call =

@@ -8,6 +8,7 @@ import dev.weir.broker.fetch.SearchQuery;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.routing.RouteTarget;
+import dev.weir.broker.routing.wire.IsolationLevelProtos;
 import dev.weir.broker.security.RequestContext;
 
 import java.util.OptionalLong;
@@ -31,6 +32,7 @@ public final class SearchCodec {
                         .setPartition(target.partition().partition())
                         .setFilter(query.filter())
                         .setBeforeOffset(query.beforeOffset())
+                        .setIsolationLevel(IsolationLevelProtos.toProto(query.isolation()))
                         .setSinceMs(query.sinceMs())
                         .setMaxRecords(query.maxRecords())
                         .setMaxValueBytes(query.maxValueBytes());
@@ -47,7 +49,8 @@ public final class SearchCodec {
                 request.hasBeforeOffset() ? request.getBeforeOffset() : Long.MAX_VALUE,
                 request.hasSinceMs() ? request.getSinceMs() : Long.MIN_VALUE,
                 request.getMaxRecords(),
-                request.getMaxValueBytes());
+                request.getMaxValueBytes(),
+                IsolationLevelProtos.fromProto(request.getIsolationLevelValue()));
     }
 
     public static SearchResponse response(SearchQuery.Result result) {
@@ -60,7 +63,8 @@ public final class SearchCodec {
                         .setSearchedRecords(result.searchedRecords())
                         .setSkippedRecords(result.skippedRecords())
                         .setLogStartOffset(result.logStartOffset())
-                        .setHighWatermark(result.highWatermark());
+                        .setHighWatermark(result.highWatermark())
+                        .setLastStableOffset(result.lastStableOffset());
         result.searchedBackToMs().ifPresent(response::setSearchedBackToMs);
         return response.build();
     }
@@ -77,6 +81,9 @@ public final class SearchCodec {
                         ? OptionalLong.of(response.getSearchedBackToMs())
                         : OptionalLong.empty(),
                 response.getLogStartOffset(),
-                response.getHighWatermark());
+                response.getHighWatermark(),
+                response.hasLastStableOffset()
+                        ? response.getLastStableOffset()
+                        : response.getHighWatermark());
     }
 }

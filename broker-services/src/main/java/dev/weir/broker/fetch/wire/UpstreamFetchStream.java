@@ -14,10 +14,12 @@ import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.net.WritableBytes;
 import dev.weir.broker.routing.ReadStartPosition;
+import dev.weir.broker.routing.wire.IsolationLevelProtos;
 import dev.weir.broker.routing.wire.StartPositionProtos;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.client.net.SingleCopyMarshaller;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.replica.core.IsolationLevel;
 
 import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor;
@@ -120,21 +122,26 @@ public final class UpstreamFetchStream
             TopicIdPartition partition,
             ReadStartPosition start,
             OptionalInt leaderEpoch,
-            int maxBytes) {
+            int maxBytes,
+            IsolationLevel isolation) {
         readers.put(++lastId, reader);
-        var request = subscription(partition, start, maxBytes).setSubscriptionId(lastId);
+        var request = subscription(partition, start, maxBytes, isolation).setSubscriptionId(lastId);
         leaderEpoch.ifPresent(request::setLeaderEpoch);
         send(FetchRequest.newBuilder().setSubscribe(request));
         return lastId;
     }
 
     static Subscribe.Builder subscription(
-            TopicIdPartition partition, ReadStartPosition start, int maxBytes) {
+            TopicIdPartition partition,
+            ReadStartPosition start,
+            int maxBytes,
+            IsolationLevel isolation) {
         return Subscribe.newBuilder()
                 .setTopic(TopicRefs.ref(partition.topicId()))
                 .setPartition(partition.partition())
                 .setStart(StartPositionProtos.toProto(start))
-                .setMaxBytes(maxBytes);
+                .setMaxBytes(maxBytes)
+                .setIsolationLevel(IsolationLevelProtos.toProto(isolation));
     }
 
     /// Ends a subscription, unless it has ended. Its reader is not called again.
@@ -208,6 +215,9 @@ public final class UpstreamFetchStream
     private static ReadBounds bounds(FetchResponse response) {
         return new ReadBounds(
                 response.getHighWatermark(),
+                response.hasLastStableOffset()
+                        ? response.getLastStableOffset()
+                        : response.getHighWatermark(),
                 response.getLogStartOffset(),
                 response.getLeaderEpoch());
     }

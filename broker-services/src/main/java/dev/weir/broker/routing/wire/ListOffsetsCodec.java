@@ -33,6 +33,7 @@ public final class ListOffsetsCodec {
                 ListOffsetsRequest.newBuilder()
                         .setTopic(TopicRefs.ref(target.partition().topicId()))
                         .setPartition(target.partition().partition())
+                        .setIsolationLevel(IsolationLevelProtos.toProto(query.isolation()))
                         .setPosition(
                                 StartPositionProtos.toProto(new ReadStartPosition.Lookup(query)));
         target.errors().requestEpoch().ifPresent(request::setLeaderEpoch);
@@ -49,7 +50,8 @@ public final class ListOffsetsCodec {
     /// @throws ApiException `INVALID_REQUEST` if the position is not earliest, latest or a
     ///   timestamp
     public static OffsetQuery query(ListOffsetsRequest request) {
-        if (StartPositionProtos.fromProto("position", request.getPosition())
+        var isolation = IsolationLevelProtos.fromProto(request.getIsolationLevelValue());
+        if (StartPositionProtos.fromProto("position", request.getPosition(), isolation)
                 instanceof ReadStartPosition.Lookup(var query)) {
             return query;
         }
@@ -63,7 +65,8 @@ public final class ListOffsetsCodec {
                         .setOffset(found.offset())
                         .setLeaderEpoch(found.leaderEpoch())
                         .setLogStartOffset(found.logStartOffset())
-                        .setHighWatermark(found.highWatermark());
+                        .setHighWatermark(found.highWatermark())
+                        .setLastStableOffset(found.lastStableOffset());
         found.timestampMs().ifPresent(response::setTimestampMs);
         return response.build();
     }
@@ -76,6 +79,9 @@ public final class ListOffsetsCodec {
                         : OptionalLong.empty(),
                 response.getLeaderEpoch(),
                 response.getLogStartOffset(),
-                response.getHighWatermark());
+                response.getHighWatermark(),
+                response.hasLastStableOffset()
+                        ? response.getLastStableOffset()
+                        : response.getHighWatermark());
     }
 }

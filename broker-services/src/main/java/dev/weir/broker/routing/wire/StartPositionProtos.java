@@ -5,6 +5,7 @@ import dev.weir.api.v1.StartPosition;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.routing.ReadStartPosition;
+import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
 
 /// Converts a consumer's start position between [ReadStartPosition] and its protobuf form.
@@ -16,13 +17,14 @@ public final class StartPositionProtos {
     ///
     /// @param field the field name to use in the error
     /// @throws ApiException `INVALID_REQUEST` if no position is set
-    public static ReadStartPosition fromProto(String field, StartPosition position) {
+    public static ReadStartPosition fromProto(
+            String field, StartPosition position, IsolationLevel isolation) {
         return switch (position.getPositionCase()) {
             case EARLIEST -> new ReadStartPosition.Lookup(new OffsetQuery.Earliest());
-            case LATEST -> new ReadStartPosition.Lookup(new OffsetQuery.Latest());
+            case LATEST -> new ReadStartPosition.Lookup(new OffsetQuery.Latest(isolation));
             case TIMESTAMP_MS ->
                     new ReadStartPosition.Lookup(
-                            new OffsetQuery.ForTimestamp(position.getTimestampMs()));
+                            new OffsetQuery.ForTimestamp(position.getTimestampMs(), isolation));
             case OFFSET -> new ReadStartPosition.At(position.getOffset());
             case POSITION_NOT_SET ->
                     throw new ApiException(
@@ -38,7 +40,7 @@ public final class StartPositionProtos {
             case ReadStartPosition.Lookup(OffsetQuery.Earliest _) ->
                     position.setEarliest(true).build();
             case ReadStartPosition.Lookup(OffsetQuery.Latest _) -> position.setLatest(true).build();
-            case ReadStartPosition.Lookup(OffsetQuery.ForTimestamp(long timestampMs)) ->
+            case ReadStartPosition.Lookup(OffsetQuery.ForTimestamp(long timestampMs, _)) ->
                     position.setTimestampMs(timestampMs).build();
             case ReadStartPosition.Lookup(OffsetQuery.MaxTimestamp query) ->
                     throw invalidStart(query);

@@ -5,14 +5,13 @@ import dev.weir.log.LogSlice;
 
 import java.nio.ByteBuffer;
 
-/// A log slice of batches that were read from another replica. Its buffer is garbage-collected, so
-/// releasing it has no effect.
+/// A log slice of batches that were read from another replica or filtered. Its buffer is
+/// garbage-collected, so releasing it has no effect.
 ///
 /// @param batches whole batches, from index 0 to the limit
 /// @param baseOffset the base offset of the first batch
 /// @param nextOffset the offset after the last batch
-record PeerReplicaLogSlice(ByteBuffer batches, long baseOffset, long nextOffset)
-        implements LogSlice {
+record HeapLogSlice(ByteBuffer batches, long baseOffset, long nextOffset) implements LogSlice {
 
     @Override
     public ByteBuffer buffer() {

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.shell;
+
+import dev.weir.log.LogSlice;
+import dev.weir.log.producer.AbortedTransaction;
+import dev.weir.record.RecordBatch;
+import dev.weir.record.RecordBatchFilter;
+import dev.weir.record.RecordBatches;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+
+/// Removes the batches of aborted transactions from a slice of the log.
+///
+/// Markers are kept, so that readers advance past them. If the slice ends with an aborted batch, an
+/// empty batch takes its place: a reader then makes progress even through an aborted transaction
+/// that is larger than one read, or whose marker lies beyond the last stable offset.
+final class AbortedBatchFilter {
+
+    /// The marker offset of each aborted transaction, by producer id and first offset.
+    private final Map<Long, NavigableMap<Long, Long>> markerOffsets = new HashMap<>();
+
+    AbortedBatchFilter(List<AbortedTransaction> aborted) {
+        for (var transaction : aborted) {
+            markerOffsets
+                    .computeIfAbsent(transaction.producerId(), _ -> new TreeMap<>())
+                    .put(transaction.firstOffset(), transaction.markerOffset());
+        }
+    }
+
+    /// Returns whether a batch holds records of one of the aborted transactions.
+    boolean isAborted(RecordBatch batch) {
+        if (!batch.isTransactional() || batch.isControl()) {
+            return false;
+        }
+        var ofProducer = markerOffsets.get(batch.producerId());
+        var transaction = ofProducer == null ? null : ofProducer.floorEntry(batch.baseOffset());
+        return transaction != null && batch.baseOffset() < transaction.getValue();
+    }
+
+    /// Returns the batches that are not aborted, with the same next offset. They are copied only if
+    /// a batch is removed.
+    ///
+    /// @param slice not released by this method
+    /// @return a slice that the caller must release
+    LogSlice apply(LogSlice slice) {
+        var kept = new ArrayList<ByteBuffer>();
+        var sizeBytes = 0;
+        var isChanged = false;
+        for (var batch : RecordBatches.in(slice.buffer())) {
+            var isAborted = isAborted(batch);
+            isChanged |= isAborted;
+            if (!isAborted || batch.nextOffset() == slice.nextOffset()) {
+                kept.add(isAborted ? RecordBatchFilter.placeholderFor(batch) : batch.bytes());
+                sizeBytes += kept.getLast().remaining();
+            }
+        }
+        if (!isChanged) {
+            slice.retain();
+            return slice;
+        }
+        var batches = ByteBuffer.allocate(sizeBytes);
+        kept.forEach(batches::put);
+        batches.flip();
+        return new HeapLogSlice(
+                batches, RecordBatch.at(batches, 0).baseOffset(), slice.nextOffset());
+    }
+}
