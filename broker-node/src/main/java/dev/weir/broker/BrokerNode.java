@@ -53,6 +53,7 @@ import dev.weir.metadata.timing.PauseDetector;
 import dev.weir.replica.CatchUpThrottles;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PartitionDependencies;
+import dev.weir.replica.TransactionChannel;
 import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.DataDirectory;
 import dev.weir.replica.storage.DirectoryDependencies;
@@ -243,7 +244,12 @@ public final class BrokerNode implements AutoCloseable {
         var requests = new ControllerRequestRelay();
         var throttles = CatchUpThrottles.unlimited();
         var ports =
-                new PartitionDependencies(links, requests, throttles, this::onReplicationBytesHeld);
+                new PartitionDependencies(
+                        links,
+                        requests,
+                        TransactionChannel.NONE,
+                        throttles,
+                        this::onReplicationBytesHeld);
         var data =
                 DataDirectories.open(
                         ComponentConfigs.dataDirectory(config),

@@ -191,6 +191,8 @@ final class SimProduceStream {
                     new dev.weir.client.core.ProduceAttemptResult.Fenced(REJECTED);
             case ProduceOutcome.CorruptBatch _,
                     ProduceOutcome.MissingKeys _,
+                    ProduceOutcome.TransactionRejected _,
+                    ProduceOutcome.InvalidTransactionalBatch _,
                     ProduceOutcome.OffsetMismatch _,
                     ProduceOutcome.BatchTooLarge _,
                     ProduceOutcome.RecordTooLarge _,

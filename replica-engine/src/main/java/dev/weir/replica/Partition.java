@@ -7,6 +7,7 @@ import dev.weir.log.segment.SegmentInfo;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.core.ReplicaDiagnostics;
+import dev.weir.replica.core.TransactionMessage;
 
 import java.util.List;
 import java.util.Optional;
@@ -28,6 +29,10 @@ public interface Partition {
     /// validated, including its CRC, on the calling thread before it is queued. If the queue is
     /// full, the outcome is `Overloaded`.
     void produce(ProduceParams command, ProduceListener listener);
+
+    /// Delivers a message from a transaction coordinator. It is dropped unless this replica is the
+    /// leader, and if the queue is full; the protocol repeats it.
+    default void onTransactionMessage(TransactionMessage.ToParticipant message) {}
 
     /// Reads committed records. Data in memory is delivered on the calling thread before this
     /// method returns, and data on disk by a reader thread. A delayed fetch completes when new

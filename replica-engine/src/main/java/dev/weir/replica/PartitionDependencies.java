@@ -8,6 +8,7 @@ import java.util.function.LongConsumer;
 ///
 /// @param links sends messages to the other replicas
 /// @param controller sends requests to the controller
+/// @param transactions sends messages to transaction coordinators
 /// @param throttles shared by all replicas of the node
 /// @param onBytesHeld called with the size of produced data that is retained to be sent to
 ///   followers, and with the negated size when it is released. May be called on any thread; must
@@ -15,6 +16,7 @@ import java.util.function.LongConsumer;
 public record PartitionDependencies(
         ReplicaLinks links,
         ReplicaControllerChannel controller,
+        TransactionChannel transactions,
         CatchUpThrottles throttles,
         LongConsumer onBytesHeld) {
 
@@ -22,8 +24,8 @@ public record PartitionDependencies(
     public static final PartitionDependencies NONE =
             new PartitionDependencies(ReplicaLinks.NONE, ReplicaControllerChannel.NONE);
 
-    /// Creates ports without a throttle and without memory accounting.
+    /// Creates ports without transactions, a throttle or memory accounting.
     public PartitionDependencies(ReplicaLinks links, ReplicaControllerChannel controller) {
-        this(links, controller, CatchUpThrottles.unlimited(), _ -> {});
+        this(links, controller, TransactionChannel.NONE, CatchUpThrottles.unlimited(), _ -> {});
     }
 }

@@ -16,12 +16,25 @@ import java.util.OptionalInt;
 ///   not committed completes with `TimedOut`
 /// @param keepsOffsets whether the batch keeps its own offsets, which may have gaps; it is then
 ///   accepted only if its base offset equals the log end offset
+/// @param transactionalId the transactional id that the sender is authorized to use, or empty. It
+///   is required for a transactional batch, and ignored otherwise
 public record ProduceParams(
         ByteBuffer batch,
         Acks acks,
         OptionalInt leaderEpoch,
         long deadlineMs,
-        boolean keepsOffsets) {
+        boolean keepsOffsets,
+        String transactionalId) {
+
+    /// Creates the parameters for a batch that is not transactional.
+    public ProduceParams(
+            ByteBuffer batch,
+            Acks acks,
+            OptionalInt leaderEpoch,
+            long deadlineMs,
+            boolean keepsOffsets) {
+        this(batch, acks, leaderEpoch, deadlineMs, keepsOffsets, "");
+    }
 
     /// Creates the parameters for a batch whose offsets the leader assigns.
     public ProduceParams(ByteBuffer batch, Acks acks, OptionalInt leaderEpoch, long deadlineMs) {

@@ -133,6 +133,9 @@ public record PartitionErrors(String topic, int partition, OptionalInt requestEp
                                             + id
                                             + "; bump the producer epoch and restart at sequence 0")
                             .with("producer_id", id);
+            case ProduceOutcome.TransactionRejected rejected -> transactionRejected(rejected);
+            case ProduceOutcome.InvalidTransactionalBatch(var reason) ->
+                    error(ErrorReason.INVALID_RECORD, "%s rejected the batch: " + reason);
             case ProduceOutcome.OffsetMismatch(var offset, var end) ->
                     error(
                                     ErrorReason.OFFSET_OUT_OF_RANGE,
@@ -301,6 +304,41 @@ public record PartitionErrors(String topic, int partition, OptionalInt requestEp
             error = error.with("leader_hint", hint.leaderId());
         }
         return error.with("epoch", hint.leaderEpoch());
+    }
+
+    private ApiError transactionRejected(ProduceOutcome.TransactionRejected rejected) {
+        var producer = "producer " + rejected.producerId() + " epoch " + rejected.epoch();
+        var error =
+                switch (rejected.reason()) {
+                    case PENDING ->
+                            error(
+                                    ErrorReason.CONCURRENT_TRANSACTIONS,
+                                    "%s is waiting for the transaction coordinator of "
+                                            + producer
+                                            + "; retry the request");
+                    case EPOCH_ENDED ->
+                            error(
+                                    ErrorReason.TRANSACTION_ABORTED,
+                                    "%s rejected a write of "
+                                            + producer
+                                            + ", whose transaction has ended; abort it and start a"
+                                            + " new one");
+                    case NOT_OPEN ->
+                            error(
+                                    ErrorReason.INVALID_TRANSACTION_STATE,
+                                    "%s is not part of an open transaction of "
+                                            + producer
+                                            + "; add the partition to the transaction first");
+                    case UNKNOWN_PRODUCER ->
+                            error(
+                                    ErrorReason.UNKNOWN_TRANSACTIONAL_ID,
+                                    "%s rejected a write of "
+                                            + producer
+                                            + ", which the transactional id does not have;"
+                                            + " initialize the id again");
+                    case OVERLOADED -> overloaded("transactions");
+                };
+        return error.with("producer_id", rejected.producerId());
     }
 
     private ApiError overloaded(String resource) {

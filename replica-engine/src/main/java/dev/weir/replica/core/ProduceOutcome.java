@@ -67,6 +67,15 @@ public sealed interface ProduceOutcome {
     /// first. The client bumps its epoch and restarts at sequence 0.
     record UnknownProducerId(long producerId) implements ProduceOutcome {}
 
+    /// The transaction coordinator has not permitted the batch.
+    record TransactionRejected(long producerId, short epoch, TransactionRejection reason)
+            implements ProduceOutcome {}
+
+    /// The batch's transactional flag does not match its producer id or its request.
+    ///
+    /// @param reason safe to send to the producer
+    record InvalidTransactionalBatch(String reason) implements ProduceOutcome {}
+
     /// OFFSET_OUT_OF_RANGE: a batch that keeps its own offsets does not start at the log end
     /// offset.
     record OffsetMismatch(long baseOffset, long logEndOffset) implements ProduceOutcome {}

@@ -20,6 +20,17 @@ public sealed interface ReplicaEffect {
     record Append(ProduceTicket ticket, long baseOffset, int leaderEpoch, long logAppendTimeMs)
             implements ReplicaEffect {}
 
+    /// Appends the marker that ends a producer's transaction, in order with any `Append`. The
+    /// caller must then deliver `Appended` or `AppendRejected`.
+    ///
+    /// @param producer the producer id and epoch to write into the marker
+    record AppendMarker(
+            ProducerIdentity producer, boolean isCommitted, long offset, int leaderEpoch)
+            implements ReplicaEffect {}
+
+    /// Sends a message to a transaction coordinator.
+    record SendToCoordinator(TransactionMessage.ToCoordinator message) implements ReplicaEffect {}
+
     /// Flushes at least everything that is appended now. Emitted again if a completed flush did not
     /// cover the whole log.
     record RequestFlush() implements ReplicaEffect {}

@@ -22,6 +22,8 @@ public sealed interface ReplicaEvent {
     /// @param deadlineMs the deadline, on the same monotonic clock as `nowMs`
     /// @param wallMs the wall-clock time of receipt, in milliseconds since the Unix epoch
     /// @param baseOffset if present, the batch is accepted only if this is the log end offset
+    /// @param transactionalId the id that the sender of a transactional batch may use; empty for
+    ///   any other batch
     record Produce(
             ProduceTicket ticket,
             BatchSummary batch,
@@ -29,8 +31,25 @@ public sealed interface ReplicaEvent {
             OptionalInt leaderEpoch,
             long deadlineMs,
             long wallMs,
-            OptionalLong baseOffset)
-            implements ReplicaEvent {}
+            OptionalLong baseOffset,
+            String transactionalId)
+            implements ReplicaEvent {
+
+        /// Creates the event for a batch that is not transactional.
+        public Produce(
+                ProduceTicket ticket,
+                BatchSummary batch,
+                Acks acks,
+                OptionalInt leaderEpoch,
+                long deadlineMs,
+                long wallMs,
+                OptionalLong baseOffset) {
+            this(ticket, batch, acks, leaderEpoch, deadlineMs, wallMs, baseOffset, "");
+        }
+    }
+
+    /// A message arrived from a transaction coordinator. It may lead to appends, like a `Produce`.
+    record FromCoordinator(TransactionMessage.ToParticipant message) implements ReplicaEvent {}
 
     /// Every [ReplicaEffect.Append] requested so far, or the [ReplicaEffect.AppendReplicated], is
     /// in the log. Only `Produce` events may come between an `Append` and this event or

@@ -1,11 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.epoch.LeaderEpochHistory;
+
+import java.util.List;
 
 /// The read-only view of a partition's log that the replica state machine uses. Results reflect all
 /// appended batches, whether or not they are flushed.
 public interface ReplicaLogView extends ProducerStateView {
+
+    /// Returns the partition that the log stores.
+    TopicIdPartition partition();
+
+    /// Returns the producers that have a transaction without a marker, with its epoch.
+    List<ProducerIdentity> openTransactions();
 
     /// Returns the first retained offset.
     long logStartOffset();

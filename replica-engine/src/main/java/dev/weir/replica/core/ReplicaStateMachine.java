@@ -16,8 +16,9 @@ import java.util.TreeMap;
 /// which leads to `CompleteProduce`. With durability `fsync`, only `FlushDone` advances the offsets
 /// that determine the high watermark.
 ///
-/// [ProduceProcessor] handles produce requests, and [LeaderState] and [FollowerState] handle
-/// replication. This class handles leadership changes, delayed fetches, failures and shutdown.
+/// [ProduceProcessor] handles produce requests, [PartitionTransactions] handles transactions, and
+/// [LeaderState] and [FollowerState] handle replication. This class handles leadership changes,
+/// delayed fetches, failures and shutdown.
 ///
 /// `highWatermark <= appendedEnd <= assignedEnd` and `durableEnd <= appendedEnd` always hold, and
 /// none of these offsets decreases unless an append is rejected or the log is truncated. A
@@ -40,6 +41,9 @@ public final class ReplicaStateMachine {
 
     private ReplicaRole role = new ReplicaRole.Follower(PartitionAssignment.NO_LEADER, -1);
     private EpochState epochState;
+
+    /// Null unless this replica is the leader and has seen a transaction in its epoch.
+    private @Nullable PartitionTransactions transactions;
 
     /// The last session request of each follower that has newer metadata than this replica.
     private final TreeMap<Integer, ReplicaMessage.OpenSession> earlyOpens = new TreeMap<>();
@@ -89,6 +93,7 @@ public final class ReplicaStateMachine {
         switch (event) {
             case ReplicaEvent.ImageChanged image -> onImage(image);
             case ReplicaEvent.Produce produce -> onProduce(produce);
+            case ReplicaEvent.FromCoordinator(var message) -> onCoordinatorMessage(message);
             case ReplicaEvent.Appended(long endOffset) -> onAppended(endOffset);
             case ReplicaEvent.AppendRejected(var outcome) -> onAppendRejected(outcome);
             case ReplicaEvent.FlushDone(long durableEndOffset) -> onFlushDone(durableEndOffset);
@@ -124,6 +129,7 @@ public final class ReplicaStateMachine {
                 ends.appended(),
                 followsInSync(),
                 epochState instanceof FollowerState follower && follower.isAheadOfLeader(),
+                transactions == null || transactions.isRecovered(),
                 wantsTicks(),
                 closed);
     }
@@ -182,6 +188,7 @@ public final class ReplicaStateMachine {
     private boolean wantsTicks() {
         return produceProcessor.wantsTicks()
                 || epochState.wantsTicks()
+                || (transactions != null && transactions.wantsTicks())
                 || (needsFlush() && !isOffline());
     }
 
@@ -246,7 +253,11 @@ public final class ReplicaStateMachine {
                     new ProduceOutcome.Rejected(leaderHint(), true),
                     new FetchDecision.Rejected(leaderHint()));
         }
+        closeTransactions(new ProduceOutcome.Rejected(leaderHint(), false));
         epochState = newEpochState();
+        if (epochState instanceof LeaderState && !context.log().openTransactions().isEmpty()) {
+            transactions().recover();
+        }
     }
 
     private EpochState newEpochState() {
@@ -342,10 +353,33 @@ public final class ReplicaStateMachine {
 
     private void onProduce(ReplicaEvent.Produce produce) {
         var rejection = rejectionFor(produce);
-        if (rejection == null) {
+        if (rejection != null) {
+            produceProcessor.respond(produce.ticket(), rejection);
+        } else if (produce.transactionalId().isEmpty()) {
             produceProcessor.onProduce(produce);
         } else {
-            produceProcessor.respond(produce.ticket(), rejection);
+            transactions().onProduce(produce);
+        }
+    }
+
+    private void onCoordinatorMessage(TransactionMessage.ToParticipant message) {
+        if (epochState instanceof LeaderState && !draining && flushRejection == null) {
+            transactions().onMessage(message);
+        }
+    }
+
+    private PartitionTransactions transactions() {
+        if (transactions == null) {
+            transactions = new PartitionTransactions(context, produceProcessor);
+        }
+        return transactions;
+    }
+
+    /// @param outcome the error for the batches that are waiting for a coordinator
+    private void closeTransactions(ProduceOutcome outcome) {
+        if (transactions != null) {
+            transactions.rejectWaiting(outcome);
+            transactions = null;
         }
     }
 
@@ -384,6 +418,10 @@ public final class ReplicaStateMachine {
         ends.onAppendRejected();
         produceProcessor.onAppendRejected(rejection);
         epochState.onAppendRejected();
+        if (transactions != null) {
+            transactions.rejectWaiting(rejection);
+            transactions.recover();
+        }
         // Complete batches of the rejected append may be in the file. Until a flush persists the
         // log end offset, recovery after a process crash would treat them as accepted.
         context.emit(new ReplicaEffect.RequestFlush());
@@ -412,6 +450,9 @@ public final class ReplicaStateMachine {
         }
         if (epochState instanceof LeaderState leader) {
             produceProcessor.completeReached(leader::endsOf);
+        }
+        if (transactions != null) {
+            transactions.sendCommittedAcknowledgements();
         }
     }
 
@@ -463,6 +504,9 @@ public final class ReplicaStateMachine {
 
     private void onTick() {
         produceProcessor.onTick();
+        if (transactions != null) {
+            transactions.onTick();
+        }
         if (isOffline()) {
             return;
         }
@@ -488,6 +532,7 @@ public final class ReplicaStateMachine {
             return;
         }
         produceProcessor.clearUnappended();
+        closeTransactions(new ProduceOutcome.LogDirOffline(failed.reason(), false));
         ends.onAppendRejected();
         epochState.close();
         role =
@@ -504,6 +549,9 @@ public final class ReplicaStateMachine {
     private void onDrain() {
         checkNoAppendInFlight("a drain event");
         draining = true;
+        if (transactions != null) {
+            transactions.rejectWaiting(new ProduceOutcome.Closed(false));
+        }
         if (!isOffline()) {
             context.requestFlush(true);
         }
@@ -512,6 +560,7 @@ public final class ReplicaStateMachine {
     private void onClose() {
         draining = true;
         closed = true;
+        closeTransactions(new ProduceOutcome.Closed(false));
         epochState.close();
         epochState = newEpochState();
         completeAll(new ProduceOutcome.Closed(true), new FetchDecision.Closed());

@@ -19,6 +19,8 @@ import java.util.OptionalInt;
 ///   session, and so may serve fetches
 /// @param isAheadOfLeader whether the replica has stopped replicating because it has committed
 ///   records that its leader lacks
+/// @param areTransactionsRecovered `false` while a new leader does not know the state of a
+///   transaction that it found in its log, so that its last stable offset may be outdated
 /// @param wantsTicks whether a timeout, retry or periodic flush is pending
 /// @param closed whether the replica is closed
 public record ReplicaStateSnapshot(
@@ -34,6 +36,7 @@ public record ReplicaStateSnapshot(
         long logEndOffset,
         boolean isInSyncFollower,
         boolean isAheadOfLeader,
+        boolean areTransactionsRecovered,
         boolean wantsTicks,
         boolean closed) {
 

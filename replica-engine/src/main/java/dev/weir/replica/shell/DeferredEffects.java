@@ -63,6 +63,8 @@ final class DeferredEffects {
                 reader().applyDecision((QueuedFetch) ticket, view, decision);
             } else if (effect instanceof ReplicaEffect.Send(int toNode, var lane, var message)) {
                 ports.links().send(toNode, lane, partition, message);
+            } else if (effect instanceof ReplicaEffect.SendToCoordinator(var message)) {
+                ports.transactions().send(message);
             } else if (effect instanceof ReplicaEffect.ProposeIsr proposal) {
                 ports.controller().proposeIsr(partition, proposal);
             } else if (effect instanceof ReplicaEffect.ConfirmFsync confirmation) {

@@ -22,6 +22,7 @@ import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.PendingFetch;
 import dev.weir.replica.ProduceListener;
 import dev.weir.replica.ProduceParams;
+import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AlterIsrOutcome;
 import dev.weir.replica.core.BatchSummary;
 import dev.weir.replica.core.LookupsAwaitingFlush;
@@ -38,6 +39,8 @@ import dev.weir.replica.core.ReplicaRole;
 import dev.weir.replica.core.ReplicaStateMachine;
 import dev.weir.replica.core.ReplicaStateSnapshot;
 import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.core.TransactionMessage;
+import dev.weir.replica.core.TransactionalProducerIds;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -180,6 +183,29 @@ public final class LocalPartition implements Partition {
                                         found.indexes()));
     }
 
+    /// Checks the parts of a transactional batch that do not depend on its coordinator.
+    private static Optional<ProduceOutcome> checkTransaction(
+            ProduceParams command, RecordBatch batch) {
+        String reason;
+        if (batch.isTransactional() != TransactionalProducerIds.contains(batch.producerId())) {
+            reason =
+                    batch.isTransactional()
+                            ? "producer id %d was not assigned to a transactional id"
+                                    .formatted(batch.producerId())
+                            : "producer id %d belongs to a transactional id, but the batch is not transactional"
+                                    .formatted(batch.producerId());
+        } else if (!batch.isTransactional()) {
+            return Optional.empty();
+        } else if (command.transactionalId().isEmpty()) {
+            reason = "the request has a transactional batch, but no transactional id";
+        } else if (command.acks() != Acks.ALL) {
+            reason = "a transactional batch requires acks=all";
+        } else {
+            return Optional.empty();
+        }
+        return Optional.of(new ProduceOutcome.InvalidTransactionalBatch(reason));
+    }
+
     private void enqueue(ProduceParams command, QueuedProduce queued, RecordBatch batch) {
         long wallMs = services.clocks().wallMs().getAsLong();
         // A copied batch was checked by the log that first stored it, with that log's clock and
@@ -187,7 +213,7 @@ public final class LocalPartition implements Partition {
         var rejection =
                 command.keepsOffsets()
                         ? Optional.<ProduceOutcome>empty()
-                        : checkTimestamps(batch, wallMs);
+                        : checkTransaction(command, batch).or(() -> checkTimestamps(batch, wallMs));
         if (rejection.isPresent()) {
             queued.complete(rejection.get());
             return;
@@ -207,10 +233,19 @@ public final class LocalPartition implements Partition {
                         wallMs,
                         command.keepsOffsets()
                                 ? OptionalLong.of(batch.baseOffset())
-                                : OptionalLong.empty());
+                                : OptionalLong.empty(),
+                        batch.isTransactional() ? command.transactionalId() : "");
         if (!mailbox.offerInline(new PartitionMailboxMessage.Step(event))) {
             queued.complete(new ProduceOutcome.Overloaded("partition queue"));
         }
+    }
+
+    @Override
+    public void onTransactionMessage(TransactionMessage.ToParticipant message) {
+        var _ =
+                mailbox.offerInline(
+                        new PartitionMailboxMessage.Step(
+                                new ReplicaEvent.FromCoordinator(message)));
     }
 
     @Override

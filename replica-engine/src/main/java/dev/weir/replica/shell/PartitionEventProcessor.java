@@ -337,11 +337,16 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                     appends.add(produce);
                     appendEpoch = append.leaderEpoch();
                 }
+                case ReplicaEffect.AppendMarker marker -> {
+                    appends.add(QueuedProduce.ofMarker(marker, wallMs()));
+                    appendEpoch = marker.leaderEpoch();
+                }
                 case ReplicaEffect.AppendReplicated append -> pushed = append;
                 case ReplicaEffect.RequestFlush _ -> flusher.markNeeded();
                 case ReplicaEffect.CompleteProduce _,
                         ReplicaEffect.CompleteFetch _,
                         ReplicaEffect.ProposeIsr _,
+                        ReplicaEffect.SendToCoordinator _,
                         ReplicaEffect.ConfirmFsync _ ->
                         deferredEffects.add(effect);
                 case ReplicaEffect.Send send -> deferredEffects.add(credit.withCredit(send));

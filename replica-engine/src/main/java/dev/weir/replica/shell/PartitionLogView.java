@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.SequenceCheck;
 import dev.weir.replica.core.LogResetPoint;
+import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.ReplicaLogView;
 
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 
 /// Adapts a [PartitionLog] to the read-only [ReplicaLogView] interface that the replica state
 /// machine uses.
@@ -19,6 +23,20 @@ record PartitionLogView(PartitionLog log) implements ReplicaLogView {
     public SequenceCheck check(
             long producerId, short producerEpoch, int baseSequence, int recordCount, long nowMs) {
         return log.checkSequence(producerId, producerEpoch, baseSequence, recordCount, nowMs);
+    }
+
+    @Override
+    public TopicIdPartition partition() {
+        return log.partition();
+    }
+
+    @Override
+    public List<ProducerIdentity> openTransactions() {
+        var open = new ArrayList<ProducerIdentity>();
+        for (var each : log.producers().openTransactions()) {
+            open.add(new ProducerIdentity(each.producerId(), each.epoch()));
+        }
+        return open;
     }
 
     @Override

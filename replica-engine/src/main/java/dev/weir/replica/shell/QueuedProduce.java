@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
+import dev.weir.record.EndMarker;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.TimestampType;
 import dev.weir.replica.ProduceListener;
@@ -8,6 +9,7 @@ import dev.weir.replica.ProduceParams;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ProduceReceipt;
 import dev.weir.replica.core.ProduceTicket;
+import dev.weir.replica.core.ReplicaEffect;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,8 +33,21 @@ final class QueuedProduce implements ProduceTicket {
     private boolean completed;
 
     QueuedProduce(ProduceParams command, ProduceListener listener) {
-        this.batch = command.batch();
+        this(command.batch(), listener);
+    }
+
+    private QueuedProduce(ByteBuffer batch, ProduceListener listener) {
+        this.batch = batch;
         this.listener = listener;
+    }
+
+    /// Creates the append of a transaction marker, which has no client to respond to.
+    static QueuedProduce ofMarker(ReplicaEffect.AppendMarker marker, long wallMs) {
+        var producer = marker.producer();
+        var batch =
+                EndMarker.encode(
+                        producer.producerId(), producer.epoch(), marker.isCommitted(), wallMs);
+        return new QueuedProduce(batch, _ -> {});
     }
 
     ByteBuffer batch() {

@@ -15,6 +15,7 @@ import dev.weir.replica.ProduceParams;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.core.ReplicaDiagnostics;
+import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.shell.LocalPartition;
 
 import org.jspecify.annotations.Nullable;
@@ -199,6 +200,11 @@ final class LazyPartition implements Partition {
     @Override
     public CompletableFuture<ReplicaDiagnostics> report() {
         return forwardAsync(Partition::report);
+    }
+
+    @Override
+    public void onTransactionMessage(TransactionMessage.ToParticipant message) {
+        forward(partition -> partition.onTransactionMessage(message));
     }
 
     @Override

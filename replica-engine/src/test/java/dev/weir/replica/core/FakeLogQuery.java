@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.producer.SequenceCheck;
 
 import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.UUID;
 
 /// A [ReplicaLogView] for tests that has a start offset, leader epochs and producer state, but no
 /// records.
@@ -27,6 +30,16 @@ final class FakeLogQuery implements ReplicaLogView {
     public SequenceCheck check(
             long producerId, short producerEpoch, int baseSequence, int recordCount, long nowMs) {
         return producers.check(producerId, producerEpoch, baseSequence, recordCount, nowMs);
+    }
+
+    @Override
+    public TopicIdPartition partition() {
+        return new TopicIdPartition(new UUID(1, 1), 0);
+    }
+
+    @Override
+    public List<ProducerIdentity> openTransactions() {
+        return List.of();
     }
 
     @Override

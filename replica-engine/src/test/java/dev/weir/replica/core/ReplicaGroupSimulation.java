@@ -356,6 +356,9 @@ final class ReplicaGroupSimulation {
                 case ReplicaEffect.ReportIncompleteLeader retained ->
                         throw ReplicaGroupInvariants.violation(
                                 "a leader lacks committed records: " + retained);
+                case ReplicaEffect.AppendMarker _, ReplicaEffect.SendToCoordinator _ ->
+                        throw ReplicaGroupInvariants.violation(
+                                "there are no transactions: " + effect);
                 case ReplicaEffect.AdvancePushWindow _,
                         ReplicaEffect.ReportCommittedTruncation _,
                         ReplicaEffect.ReleasePushed _,

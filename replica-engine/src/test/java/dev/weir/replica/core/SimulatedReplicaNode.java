@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.SequenceCheck;
 
@@ -128,6 +129,16 @@ final class SimulatedReplicaNode implements ReplicaLogView {
     public SequenceCheck check(
             long producerId, short producerEpoch, int baseSequence, int recordCount, long nowMs) {
         return new SequenceCheck.InOrder();
+    }
+
+    @Override
+    public TopicIdPartition partition() {
+        return new TopicIdPartition(new UUID(1, 1), 0);
+    }
+
+    @Override
+    public List<ProducerIdentity> openTransactions() {
+        return List.of();
     }
 
     @Override

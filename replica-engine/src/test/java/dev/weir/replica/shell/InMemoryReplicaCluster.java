@@ -12,6 +12,7 @@ import dev.weir.replica.Clocks;
 import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.ReplicaControllerChannel;
 import dev.weir.replica.ReplicaLinks;
+import dev.weir.replica.TransactionChannel;
 import dev.weir.replica.core.AlterIsrOutcome;
 import dev.weir.replica.core.AssignmentBuilder;
 import dev.weir.replica.core.Durability;
@@ -105,6 +106,7 @@ public final class InMemoryReplicaCluster {
                         new PartitionDependencies(
                                 new InMemoryLinks(id),
                                 new FakeController(id),
+                                TransactionChannel.NONE,
                                 throttles(id),
                                 _ -> {}),
                         maxBatchBytes);

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.transaction.core;
+
+import dev.weir.broker.coordinator.core.CoordinatorShard;
+import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.replica.core.TransactionMessage;
+import dev.weir.replica.core.TransactionRejection;
+import dev.weir.replica.core.TransactionalProducerIds;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.SequencedMap;
+
+/// The state that all transactional ids of a shard share: the metadata, the time, the producer id
+/// counter, the memory in use, and the output since the last drain.
+///
+/// Not thread-safe: used only on the coordinator thread.
+final class ShardContext {
+    private record Output(List<TransactionRecord> records, List<TransactionEffect> effects)
+            implements CoordinatorShard.Result<TransactionEffect, TransactionRecord> {
+        @Override
+        public List<TransactionEffect> onCommitted(CoordinatorTimestamp time) {
+            return effects;
+        }
+    }
+
+    private final int shard;
+    private final TransactionSettings settings;
+    private final SequencedMap<TransactionRecord.Key, TransactionRecord> records =
+            new LinkedHashMap<>();
+    private List<TransactionEffect> effects = new ArrayList<>();
+    private boolean needsProof;
+    private ClusterImage image = ClusterImage.EMPTY;
+    private CoordinatorTimestamp time = new CoordinatorTimestamp(0, 0);
+    private long producerIdCount;
+    private long usedBytes;
+
+    ShardContext(int shard, TransactionSettings settings) {
+        this.shard = shard;
+        this.settings = settings;
+    }
+
+    TransactionSettings settings() {
+        return settings;
+    }
+
+    ClusterImage image() {
+        return image;
+    }
+
+    void setImage(ClusterImage current) {
+        image = current;
+    }
+
+    CoordinatorTimestamp time() {
+        return time;
+    }
+
+    void setTime(CoordinatorTimestamp current) {
+        time = current;
+    }
+
+    void replay(TransactionRecord.ProducerIdCount record) {
+        producerIdCount = record.count();
+    }
+
+    long newProducerId() {
+        long producerId = TransactionalProducerIds.of(shard, producerIdCount++);
+        // First, so that no prefix of the records contains an id that could be assigned again.
+        var record = new TransactionRecord.ProducerIdCount(producerIdCount);
+        records.putFirst(record.key(), record);
+        return producerId;
+    }
+
+    long usedBytes() {
+        return usedBytes;
+    }
+
+    /// @param bytes negative to release
+    void addUsedBytes(long bytes) {
+        usedBytes += bytes;
+    }
+
+    /// Queues a record. Only the last one for each key is written.
+    void write(TransactionRecord record) {
+        records.putLast(record.key(), record);
+    }
+
+    void emit(TransactionEffect effect) {
+        effects.add(effect);
+    }
+
+    void respond(long callId, TransactionResult result) {
+        emit(new TransactionEffect.Response(callId, result));
+    }
+
+    /// Ensures that the next effects follow a commit even if nothing has changed. A coordinator
+    /// that has been replaced cannot commit, so it cannot respond from outdated state.
+    void proveLeadership() {
+        needsProof = true;
+    }
+
+    /// Responds without a change, after [#proveLeadership].
+    void respondProven(long callId, TransactionResult result) {
+        proveLeadership();
+        respond(callId, result);
+    }
+
+    /// Denies a query, after [#proveLeadership].
+    void deny(TransactionMessage.Query query, TransactionRejection reason, boolean isCommitted) {
+        proveLeadership();
+        var denial = new TransactionMessage.Denial(reason, isCommitted);
+        emit(new TransactionEffect.Send(new TransactionMessage.QueryResponse(query, denial)));
+    }
+
+    CoordinatorShard.Result<TransactionEffect, TransactionRecord> drain() {
+        if (needsProof && records.isEmpty()) {
+            write(new TransactionRecord.ProducerIdCount(producerIdCount));
+        }
+        var output = new Output(List.copyOf(records.values()), effects);
+        needsProof = false;
+        records.clear();
+        effects = new ArrayList<>();
+        return output;
+    }
+}

@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica;
+
+import dev.weir.replica.core.TransactionMessage;
+
+/// Sends messages from this node's participants to transaction coordinators. Responses arrive
+/// through [Partition#onTransactionMessage].
+///
+/// Thread-safe.
+@FunctionalInterface
+public interface TransactionChannel {
+    /// A channel that discards all messages.
+    TransactionChannel NONE = _ -> {};
+
+    /// Sends a message without blocking. It may be lost, because the protocol repeats it.
+    void send(TransactionMessage.ToCoordinator message);
+}

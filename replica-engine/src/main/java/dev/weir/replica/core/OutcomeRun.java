@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.core;
+
+/// The common outcome of consecutive transactions of one producer id.
+///
+/// @param firstEpoch the first epoch that has ended, inclusive
+/// @param lastEpoch the last epoch that has ended, inclusive
+/// @param sequence the position of the run's last decision among all decisions of its transactional
+///   id, from 1
+/// @param keepsEpoch whether this is one transaction of a legacy client, which continues with the
+///   same epoch. Only `sequence` then distinguishes it from the client's other transactions
+public record OutcomeRun(
+        long producerId,
+        short firstEpoch,
+        short lastEpoch,
+        boolean isCommitted,
+        long sequence,
+        boolean keepsEpoch) {
+
+    /// Returns whether the run includes the given producer id and epoch.
+    public boolean covers(long id, int epoch) {
+        return producerId == id && firstEpoch <= epoch && epoch <= lastEpoch;
+    }
+}

@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.core;
+
+import java.util.LinkedHashMap;
+import java.util.SequencedMap;
+
+/// The transactions of a partition during one leader epoch. Hosts a [TransactionParticipant] on the
+/// partition's log: writes are batches, and a transaction ends with a marker.
+///
+/// Not thread-safe: owned by the replica's state machine.
+final class PartitionTransactions implements TransactionParticipant.Host<ReplicaEvent.Produce> {
+    /// Further acknowledgements are dropped. The coordinator repeats their outcomes.
+    private static final int MAX_PENDING_ACKNOWLEDGEMENTS = 10_000;
+
+    private record AcknowledgementKey(long producerId, long sequence) {}
+
+    private record PendingAcknowledgement(
+            TransactionMessage.Acknowledgement message, long endOffset) {}
+
+    private final ReplicaContext context;
+    private final ProduceProcessor produceProcessor;
+    private final TransactionParticipant<ReplicaEvent.Produce> participant;
+
+    /// In the order of their end offsets.
+    private final SequencedMap<AcknowledgementKey, PendingAcknowledgement> acknowledgements =
+            new LinkedHashMap<>();
+
+    private boolean isRecovering;
+
+    /// The end of the markers of the transactions that were found in the log.
+    private long recoveryEndOffset;
+
+    PartitionTransactions(ReplicaContext context, ProduceProcessor produceProcessor) {
+        this.context = context;
+        this.produceProcessor = produceProcessor;
+        this.participant =
+                new TransactionParticipant<>(
+                        context.log().partition(), context.committed().leaderEpoch(), this);
+    }
+
+    /// Continues from the transactions that are open in the log, after the election or a rejected
+    /// append.
+    void recover() {
+        acknowledgements.clear();
+        recoveryEndOffset = Math.min(recoveryEndOffset, context.ends().appended());
+        participant.recover(context.log().openTransactions(), context.nowMs());
+        isRecovering = participant.isRecovering();
+    }
+
+    void onProduce(ReplicaEvent.Produce produce) {
+        var batch = produce.batch();
+        var identity = new ProducerIdentity(batch.producerId(), batch.producerEpoch());
+        participant.onWrite(produce, produce.transactionalId(), identity, context.nowMs());
+    }
+
+    void onMessage(TransactionMessage.ToParticipant message) {
+        participant.onMessage(message, context.nowMs());
+        isRecovering = isRecovering && participant.isRecovering();
+    }
+
+    void onTick() {
+        participant.tick(context.nowMs());
+    }
+
+    boolean wantsTicks() {
+        return participant.isActive();
+    }
+
+    /// Returns whether every transaction that was found in the log is either confirmed as open or
+    /// has a committed marker. Until then, the last stable offset may be below a transaction that
+    /// an application knows to be committed.
+    boolean isRecovered() {
+        return !isRecovering && context.highWatermark().offset() >= recoveryEndOffset;
+    }
+
+    /// Sends the acknowledgements whose markers are committed.
+    void sendCommittedAcknowledgements() {
+        while (!acknowledgements.isEmpty()) {
+            var first = acknowledgements.firstEntry().getValue();
+            if (first.endOffset() > context.highWatermark().offset()) {
+                return;
+            }
+            acknowledgements.pollFirstEntry();
+            context.emit(new ReplicaEffect.SendToCoordinator(first.message()));
+        }
+    }
+
+    /// Completes the produce requests that are waiting for a coordinator.
+    void rejectWaiting(ProduceOutcome outcome) {
+        participant
+                .takeWaiting()
+                .forEach(produce -> produceProcessor.respond(produce.ticket(), outcome));
+    }
+
+    @Override
+    public boolean write(ReplicaEvent.Produce produce) {
+        long endBefore = context.ends().assigned();
+        produceProcessor.onProduce(produce);
+        return context.ends().assigned() > endBefore;
+    }
+
+    @Override
+    public void reject(ReplicaEvent.Produce produce, TransactionRejection reason) {
+        var batch = produce.batch();
+        produceProcessor.respond(
+                produce.ticket(),
+                new ProduceOutcome.TransactionRejected(
+                        batch.producerId(), batch.producerEpoch(), reason));
+    }
+
+    @Override
+    public void end(ProducerIdentity next, boolean isCommitted) {
+        long offset = context.ends().assign(1);
+        if (isRecovering) {
+            recoveryEndOffset = offset + 1;
+        }
+        context.emit(
+                new ReplicaEffect.AppendMarker(
+                        next, isCommitted, offset, context.committed().leaderEpoch()));
+    }
+
+    @Override
+    public void send(TransactionMessage.Query query) {
+        context.emit(new ReplicaEffect.SendToCoordinator(query));
+    }
+
+    @Override
+    public void sendWhenCommitted(TransactionMessage.Acknowledgement message) {
+        if (acknowledgements.size() < MAX_PENDING_ACKNOWLEDGEMENTS) {
+            acknowledgements.putIfAbsent(
+                    new AcknowledgementKey(message.producerId(), message.sequence()),
+                    new PendingAcknowledgement(message, context.ends().assigned()));
+        }
+    }
+}

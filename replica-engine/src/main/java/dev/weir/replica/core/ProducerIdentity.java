@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.core;
+
+/// The producer id and epoch that a transaction coordinator assigned to a transactional id. The
+/// identities of one transactional id increase in their natural order.
+public record ProducerIdentity(long producerId, short epoch)
+        implements Comparable<ProducerIdentity> {
+
+    @Override
+    public int compareTo(ProducerIdentity other) {
+        return producerId != other.producerId
+                ? Long.compare(producerId, other.producerId)
+                : Short.compare(epoch, other.epoch);
+    }
+}

@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.core;
+
+import dev.weir.common.TopicIdPartition;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.SequencedMap;
+
+/// The participant's side of the transaction protocol, for one leader epoch of one partition. It
+/// admits transactional writes, and ends transactions as their coordinator decides. See
+/// `docs/internals/transactions.md`.
+///
+/// A write is admitted only with a grant for exactly its epoch, and waits for one otherwise. While
+/// a transaction is open, the participant keeps querying its coordinator, so it cannot hang.
+///
+/// Deterministic and not thread-safe. All times are monotonic milliseconds.
+///
+/// @param <W> the type of writes, such as batches or offset commits
+public final class TransactionParticipant<W> {
+    /// The maximum number of producers that have an open transaction or waiting writes.
+    public static final int MAX_ACTIVE_PRODUCERS = 5_000;
+
+    /// The maximum number of other producers whose grants are kept for their next transaction.
+    private static final int MAX_IDLE_PRODUCERS = 1_000;
+
+    /// Leaves space for many registrations per millisecond. Numbers follow the clock, so that they
+    /// also exceed those of an earlier instance in the same leader epoch.
+    private static final int REGISTRATION_SHIFT = 10;
+
+    /// The storage and network of a participant. Methods must not call back into the participant.
+    public interface Host<W> {
+        /// Stores or rejects an admitted write.
+        ///
+        /// @return whether the write added something to the producer's transaction
+        boolean write(W write);
+
+        /// Rejects a write that was not admitted.
+        void reject(W write, TransactionRejection reason);
+
+        /// Ends the open transaction of a producer.
+        ///
+        /// @param next the producer id, with the epoch that it has from now on
+        void end(ProducerIdentity next, boolean isCommitted);
+
+        /// Sends a query. It need not wait for a commit.
+        void send(TransactionMessage.Query query);
+
+        /// Sends an acknowledgement once everything that is stored now is committed, including the
+        /// records of earlier leaders.
+        void sendWhenCommitted(TransactionMessage.Acknowledgement acknowledgement);
+    }
+
+    private final TopicIdPartition partition;
+    private final int leaderEpoch;
+    private final Host<W> host;
+    private final SequencedMap<Long, ProducerParticipation<W>> active = new LinkedHashMap<>();
+
+    /// Least recently used first.
+    private final SequencedMap<Long, ProducerParticipation<W>> idle = new LinkedHashMap<>();
+
+    private long lastRegistration = Long.MIN_VALUE;
+    private long nowMs;
+
+    /// Creates a participant without open transactions.
+    public TransactionParticipant(TopicIdPartition partition, int leaderEpoch, Host<W> host) {
+        this.partition = partition;
+        this.leaderEpoch = leaderEpoch;
+        this.host = host;
+    }
+
+    /// Replaces all state with the transactions that are open in the host's storage, and queries
+    /// their coordinators. Called after the election, and after the host has lost writes.
+    public void recover(Collection<ProducerIdentity> open, long timeMs) {
+        nowMs = timeMs;
+        takeWaiting().forEach(write -> host.reject(write, TransactionRejection.PENDING));
+        active.clear();
+        idle.clear();
+        for (var identity : open) {
+            var producer = newProducer(identity.producerId());
+            producer.recover(identity.epoch(), nowMs);
+            update(producer);
+        }
+    }
+
+    /// Admits, delays or rejects a write. The writes of one producer keep their order.
+    ///
+    /// @param transactionalId the id that the sender is authorized to use; not empty
+    public void onWrite(W write, String transactionalId, ProducerIdentity identity, long timeMs) {
+        nowMs = timeMs;
+        long producerId = identity.producerId();
+        if (active.size() >= MAX_ACTIVE_PRODUCERS && !active.containsKey(producerId)) {
+            host.reject(write, TransactionRejection.OVERLOADED);
+            return;
+        }
+        var known = find(producerId);
+        var producer = known == null ? newProducer(producerId) : known;
+        producer.onWrite(write, transactionalId, identity.epoch(), nowMs);
+        update(producer);
+    }
+
+    /// Handles a message from a coordinator.
+    public void onMessage(TransactionMessage.ToParticipant message, long timeMs) {
+        nowMs = timeMs;
+        switch (message) {
+            case TransactionMessage.Outcomes outcomes -> onOutcomes(outcomes);
+            case TransactionMessage.QueryResponse(var query, var verdict) -> {
+                var producer = find(query.producerId());
+                if (producer != null) {
+                    producer.onResponse(query, verdict, nowMs);
+                    update(producer);
+                }
+            }
+        }
+    }
+
+    private void onOutcomes(TransactionMessage.Outcomes outcomes) {
+        for (var run : outcomes.runs()) {
+            var producer = find(run.producerId());
+            if (producer != null) {
+                boolean isApplied = producer.onOutcome(run, nowMs);
+                update(producer);
+                if (!isApplied) {
+                    return;
+                }
+            }
+        }
+        host.sendWhenCommitted(
+                new TransactionMessage.Acknowledgement(
+                        partition,
+                        outcomes.producerId(),
+                        outcomes.runs().getLast().sequence(),
+                        nextRegistration(),
+                        find(outcomes.producerId()) == null));
+    }
+
+    /// Asks the coordinator to abort a producer's open transaction, unless it is already decided.
+    /// The request is repeated until the transaction ends.
+    public void requestAbort(long producerId, long timeMs) {
+        nowMs = timeMs;
+        var producer = active.get(producerId);
+        if (producer != null) {
+            producer.requestAbort(nowMs);
+            update(producer);
+        }
+    }
+
+    /// Repeats queries, and rejects the writes that have waited too long. Stores nothing.
+    public void tick(long timeMs) {
+        nowMs = timeMs;
+        for (var producer : List.copyOf(active.values())) {
+            if (producer.deadlineMs() <= nowMs) {
+                producer.expireWaiting(nowMs);
+                update(producer);
+            }
+        }
+    }
+
+    /// Returns the time at which a [#tick] is next needed, or [Long#MAX_VALUE] if never.
+    public long deadlineMs() {
+        return active.values().stream()
+                .mapToLong(ProducerParticipation::deadlineMs)
+                .reduce(Long.MAX_VALUE, Math::min);
+    }
+
+    /// Returns whether a transaction is open or a write is waiting.
+    public boolean isActive() {
+        return !active.isEmpty();
+    }
+
+    /// Returns whether the coordinator has yet to respond about a transaction that [#recover]
+    /// found. Such a transaction may have been committed long ago.
+    public boolean isRecovering() {
+        return active.values().stream().anyMatch(ProducerParticipation::isRecovering);
+    }
+
+    /// Removes all waiting writes, so that the host can fail them.
+    public List<W> takeWaiting() {
+        var writes = new ArrayList<W>();
+        active.values().forEach(producer -> producer.takeWaiting(writes));
+        active.values().removeIf(producer -> !producer.isActive());
+        return writes;
+    }
+
+    private @Nullable ProducerParticipation<W> find(long producerId) {
+        var producer = active.get(producerId);
+        return producer != null ? producer : idle.get(producerId);
+    }
+
+    private ProducerParticipation<W> newProducer(long producerId) {
+        return new ProducerParticipation<>(partition, producerId, host, this::nextRegistration);
+    }
+
+    /// Sends the producer's query if one is due, and files the producer by its new state.
+    private void update(ProducerParticipation<W> producer) {
+        long producerId = producer.producerId();
+        idle.remove(producerId);
+        if (producer.isActive()) {
+            active.put(producerId, producer);
+            producer.queryIfDue(nowMs);
+            return;
+        }
+        active.remove(producerId);
+        if (producer.hasUsefulGrant()) {
+            idle.put(producerId, producer);
+            if (idle.size() > MAX_IDLE_PRODUCERS) {
+                idle.pollFirstEntry();
+            }
+        }
+    }
+
+    private ParticipantRegistration nextRegistration() {
+        lastRegistration = Math.max(lastRegistration + 1, nowMs << REGISTRATION_SHIFT);
+        return new ParticipantRegistration(leaderEpoch, lastRegistration);
+    }
+}

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.core;
+
+/// The range of producer ids that transaction coordinators assign. Each id contains the index of
+/// its coordinator's partition, so a participant can find the coordinator of any batch in its log.
+///
+/// An id is `2^52 + shard * 2^46 + n`. All ids are below 2^53, which keeps them exact in
+/// JavaScript.
+public final class TransactionalProducerIds {
+    /// The number of partitions of `__transaction_state`. It can never change.
+    public static final int SHARD_COUNT = 24;
+
+    private static final long FIRST_ID = 1L << 52;
+    private static final int SHARD_SHIFT = 46;
+
+    private TransactionalProducerIds() {}
+
+    /// Returns the `n`th id of a shard, counting from 0.
+    public static long of(int shard, long n) {
+        return FIRST_ID + ((long) shard << SHARD_SHIFT) + n;
+    }
+
+    /// Returns whether a producer id is in the transactional range.
+    public static boolean contains(long producerId) {
+        return producerId >= FIRST_ID && producerId < of(SHARD_COUNT, 0);
+    }
+
+    /// Returns the partition of `__transaction_state` for an id in the transactional range.
+    public static int shardOf(long producerId) {
+        return (int) ((producerId - FIRST_ID) >> SHARD_SHIFT);
+    }
+}
