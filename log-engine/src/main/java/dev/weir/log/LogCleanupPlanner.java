@@ -160,6 +160,9 @@ final class LogCleanupPlanner {
                                 config.indexIntervalBytes(),
                                 tombstoneRetentionMs,
                                 log.producers().lastOffsets(),
+                                log.producers().hasTransactions()
+                                        ? Optional.of(log.aborted())
+                                        : Optional.empty(),
                                 nowMs,
                                 throttle));
         runningCompaction = run;
@@ -176,7 +179,14 @@ final class LogCleanupPlanner {
         if (!config.isEnabled() || !mayBegin) {
             return List.of();
         }
-        var segments = compactableSegments(limitOffset, config.minLagMs(), nowMs);
+        var producers = log.producers();
+        if (producers.abortedStartOffset() > start.checkpointedOffset()) {
+            // Aborted records below the log start would count as committed, and a crash could still
+            // bring them back.
+            return List.of();
+        }
+        var segments =
+                compactableSegments(producers.stableOffset(limitOffset), config.minLagMs(), nowMs);
         var firstDirtyOffset = compactionFile.state().cleanedEndOffset();
         var totalBytes = 0L;
         var newBytes = 0L;
@@ -237,7 +247,9 @@ final class LogCleanupPlanner {
         var ready = run.pendingSwap();
         if (ready == null) {
             runningCompaction = null;
-            if (!run.madeProgress()) {
+            if (run.madeProgress()) {
+                log.onCompacted(compactionFile.state().cleanedEndOffset());
+            } else {
                 earliestCompactionMs = run.startedMs() + COMPACTION_BACKOFF_MS;
             }
             var failure = run.failure().orElse(null);

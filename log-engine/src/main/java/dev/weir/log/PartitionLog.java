@@ -262,10 +262,13 @@ public final class PartitionLog implements AutoCloseable {
     /// @param highWatermark the replica's actual high watermark, because the log forgets where the
     ///   transactions that ended below it began
     public long lastStableOffset(long highWatermark) {
-        long stable = log.producers().lastStableOffset(highWatermark);
-        return stable == highWatermark
-                ? stable
-                : Math.min(highWatermark, Math.max(stable, startState.offset()));
+        var producers = log.producers();
+        if (!producers.hasTransactions()) {
+            return highWatermark;
+        }
+        producers.onReplicated(Math.min(highWatermark, log.durableEndOffset()));
+        long stable = producers.stableOffset(highWatermark);
+        return Math.min(highWatermark, Math.max(stable, startState.offset()));
     }
 
     /// Returns the aborted transactions that overlap a range of offsets, ordered by marker offset.
@@ -313,14 +316,20 @@ public final class PartitionLog implements AutoCloseable {
     ///
     /// @param deletedEndOffset the exclusive end of the records that `DeleteRecords` has deleted
     /// @param limitOffset the highest offset to which retention may advance the start; records at
-    ///   and above it are always kept
+    ///   and above it are always kept, as are transactions that have no marker below it
     /// @param nowMs the wall-clock time
     /// @return an offset at or above the log start offset
     public long retentionStartOffset(long deletedEndOffset, long limitOffset, long nowMs) {
         long expiredEnd = Math.max(deletedEndOffset, cleaner.expiredEndWithoutTimestamps(nowMs));
         return Math.max(
                 startState.offset(),
-                log.config().retention().startOffset(segments(), expiredEnd, limitOffset, nowMs));
+                log.config()
+                        .retention()
+                        .startOffset(
+                                segments(),
+                                expiredEnd,
+                                log.producers().stableOffset(limitOffset),
+                                nowMs));
     }
 
     /// Advances the log start offset in memory, which hides the records below it from readers. Use
@@ -345,7 +354,9 @@ public final class PartitionLog implements AutoCloseable {
     ///
     /// @return the checkpointed log start offset
     public long complete(LogStartCheckpoint checkpoint) {
-        return startState.completeCheckpoint(checkpoint);
+        long checkpointed = startState.completeCheckpoint(checkpoint);
+        log.onLogStartCheckpointed(checkpointed);
+        return checkpointed;
     }
 
     /// Deletes a limited number of the segments that lie entirely below the checkpointed log start
@@ -370,7 +381,7 @@ public final class PartitionLog implements AutoCloseable {
     /// dirty or `max.compaction.lag.ms` has passed. Performs no I/O.
     ///
     /// @param limitOffset only segments entirely below this offset are compacted; at most the high
-    ///   watermark
+    ///   watermark. Compaction also stops before a transaction that has no marker below it.
     /// @param nowMs the wall-clock time
     /// @param mayRemoveTombstones whether expired tombstones may be removed, which requires that
     ///   every replica has them. A replica that has the deleted record but not its tombstone would

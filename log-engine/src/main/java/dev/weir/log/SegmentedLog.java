@@ -62,6 +62,7 @@ final class SegmentedLog {
     private final LogMetadataFileWriter stateFiles;
     private final ActiveSegmentFactory segmentFactory;
     private final CompactionCheckpoint compactionFile;
+    private final RecentProducerStates recentProducers = new RecentProducerStates();
 
     /// Whether the directory's volume was open before anything was written for this log.
     private final boolean isCoveredByVolume;
@@ -250,13 +251,14 @@ final class SegmentedLog {
             for (var batch : RecordBatches.in(buffer)) {
                 baseOffset = baseOffset < 0 ? batch.baseOffset() : baseOffset;
                 newEpochs = newEpochs.assign(batch.leaderEpoch(), batch.baseOffset());
-                RecoveredLog.updateProducerStates(producers, batch, nowMs);
+                ProducerStateReplay.apply(producers, batch, nowMs);
             }
         }
         epochs = newEpochs;
         if (producers.hasTransactions()) {
             // Published before the end offset, so before the high watermark can pass a marker.
             aborted = producers.aborted();
+            recentProducers.onAppend(producers, bytes);
         }
         endOffset = newEndOffset;
         segmentFactory.preallocateNext(active, config);
@@ -436,14 +438,13 @@ final class SegmentedLog {
                 || producers.truncateTo(newEndOffset)
                         == ProducerStates.TruncationResult.REBUILD_NEEDED) {
             producers =
-                    RecoveredLog.rebuildProducerStates(
-                            files,
-                            segments.all(),
-                            ProducerStates.decodeSnapshot(
-                                            start.producerSnapshot(), producers.maxProducers())
-                                    .orElseThrow(),
-                            newEndOffset,
-                            lastAppendMs);
+                    new ProducerStateReplay(files, segments.all(), newEndOffset, lastAppendMs)
+                            .run(
+                                    ProducerStates.decodeSnapshot(
+                                                    start.producerSnapshot(),
+                                                    producers.maxProducers())
+                                            .orElseThrow(),
+                                    recentProducers.latest());
             aborted = producers.aborted();
         }
         files.deleteProducerSnapshotsAbove(newEndOffset);
@@ -521,6 +522,7 @@ final class SegmentedLog {
                 pendingSnapshots.stream()
                         .filter(snapshot -> snapshot.offset() <= newEndOffset)
                         .toList();
+        recentProducers.truncateTo(newEndOffset);
         stateFiles.beginGeneration(generation);
         compactionFile.beginGeneration(newEndOffset);
         endOffset = Math.min(endOffset, newEndOffset);
@@ -576,6 +578,18 @@ final class SegmentedLog {
         } catch (LogException e) {
             throw lifecycle.fail(e);
         }
+    }
+
+    /// Forgets the aborted transactions that end below the durable log start offset.
+    void onLogStartCheckpointed(long startOffset) {
+        producers.onLogStartAdvanced(startOffset);
+        aborted = producers.aborted();
+    }
+
+    /// Forgets the aborted transactions that end below the end of a completed compaction pass.
+    void onCompacted(long cleanedEndOffset) {
+        producers.onCompacted(cleanedEndOffset);
+        aborted = producers.aborted();
     }
 
     // Closing

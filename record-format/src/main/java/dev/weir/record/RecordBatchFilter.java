@@ -71,6 +71,23 @@ public final class RecordBatchFilter {
         return result;
     }
 
+    /// Returns a copy of a complete batch without its transactional flag. Readers and replicas
+    /// treat its records as committed, whether or not a marker follows.
+    public static RecordBatch withoutTransactionalFlag(RecordBatch batch) {
+        var copy = ByteBuffer.allocate(batch.sizeBytes()).put(batch.bytes()).flip();
+        copy.putShort(
+                ATTRIBUTES_POSITION,
+                (short) (batch.attributes() & ~RecordBatchFormat.TRANSACTIONAL_MASK));
+        var result = RecordBatch.at(copy, 0);
+        copy.putInt(CRC_POSITION, result.computeCrc());
+        return result;
+    }
+
+    /// Returns a batch with the header of `batch` and no records. Does not read the records.
+    public static RecordBatch withoutRecords(RecordBatch batch) {
+        return RecordBatch.at(rebuild(batch, new RetainedRecords(HEADER_BYTES)), 0);
+    }
+
     /// Accumulates the retained records, after space reserved for the batch header.
     private static final class RetainedRecords {
 

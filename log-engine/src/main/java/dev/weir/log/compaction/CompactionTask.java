@@ -4,6 +4,7 @@ package dev.weir.log.compaction;
 import dev.weir.log.LogException;
 import dev.weir.log.compaction.CompactionState.Pass;
 import dev.weir.log.compaction.CompactionState.Swap;
+import dev.weir.log.producer.AbortedIndex;
 import dev.weir.log.segment.BufferedBatchReader;
 import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.PartitionFiles;
@@ -30,6 +31,10 @@ import java.util.function.IntConsumer;
 /// log, until the map is full. The segments up to that point are then rewritten without superseded
 /// records, and adjacent segments are merged up to the segment size.
 ///
+/// All segments lie below the last stable offset, so the outcome of every transaction in them is
+/// known. Aborted records supersede nothing and are removed. Committed batches lose their
+/// transactional flag, and [RedundantMarkers] decides which markers are removed.
+///
 /// `run` blocks on disk I/O and must not be called concurrently. [#cancel] is thread-safe. The
 /// log's writer calls all other methods, between steps.
 public final class CompactionTask implements Runnable {
@@ -45,6 +50,7 @@ public final class CompactionTask implements Runnable {
     /// @param producerLastOffsets the last offset of each producer's latest batch. Such a batch is
     ///   kept even if it becomes empty, so that followers can rebuild the producer's sequence
     ///   numbers.
+    /// @param aborted the log's aborted transactions; empty if it has never had a transaction
     /// @param nowMs the wall-clock time
     /// @param throttle receives the number of bytes read, and may block to limit the rate
     public record Parameters(
@@ -54,6 +60,7 @@ public final class CompactionTask implements Runnable {
             int indexIntervalBytes,
             long deleteRetentionMs,
             Set<Long> producerLastOffsets,
+            Optional<AbortedIndex> aborted,
             long nowMs,
             IntConsumer throttle) {}
 
@@ -67,6 +74,7 @@ public final class CompactionTask implements Runnable {
     private final Parameters parameters;
     private final long generation;
     private final CompactionState initialState;
+    private final RedundantMarkers markers = new RedundantMarkers();
     private @Nullable OffsetMap offsetMap;
     private @Nullable Iterator<List<LogSegment>> groups;
 
@@ -79,6 +87,7 @@ public final class CompactionTask implements Runnable {
 
     private long scannedEndOffset;
     private long removedRecords;
+    private long changedBatches;
     private @Nullable PendingSwap pendingSwap;
     private @Nullable LogException failure;
     private boolean isFinished;
@@ -188,8 +197,11 @@ public final class CompactionTask implements Runnable {
 
     private void buildOffsetMap(OffsetMap map) {
         for (var segment : parameters.segments()) {
-            if (segment.endOffset() > initialState.cleanedEndOffset()
-                    && !buildOffsetMap(map, segment)) {
+            // The markers that earlier passes had to keep may have become redundant since.
+            var needsScan =
+                    segment.endOffset() > initialState.cleanedEndOffset()
+                            || parameters.aborted().isPresent();
+            if (needsScan && !buildOffsetMap(map, segment)) {
                 return;
             }
             scannedEndOffset = segment.endOffset();
@@ -212,7 +224,11 @@ public final class CompactionTask implements Runnable {
     }
 
     private boolean buildOffsetMap(OffsetMap map, RecordBatch batch) {
-        if (batch.isControl() || batch.nextOffset() <= initialState.cleanedEndOffset()) {
+        if (batch.isControl()) {
+            markers.observe(batch);
+            return true;
+        }
+        if (batch.nextOffset() <= initialState.cleanedEndOffset() || isAborted(batch)) {
             return true;
         }
         try {
@@ -226,6 +242,11 @@ public final class CompactionTask implements Runnable {
             // An unreadable batch is kept unchanged, and its unread records supersede nothing.
         }
         return true;
+    }
+
+    private boolean isAborted(RecordBatch batch) {
+        return batch.isTransactional()
+                && parameters.aborted().orElse(AbortedIndex.EMPTY).contains(batch);
     }
 
     // Rewriting segments
@@ -263,11 +284,11 @@ public final class CompactionTask implements Runnable {
                         files, group.getFirst(), nonce, parameters.indexIntervalBytes());
         var isDone = false;
         try {
-            var removedBefore = removedRecords;
+            var changedBefore = changedBatches;
             for (var segment : group) {
                 write(segment, cleaned, segment == group.getLast());
             }
-            if (!isCancelled && (removedRecords > removedBefore || group.size() > 1)) {
+            if (!isCancelled && (changedBatches > changedBefore || group.size() > 1)) {
                 cleaned.finish(files, group.getLast().endOffset());
                 isDone = true;
             }
@@ -290,20 +311,33 @@ public final class CompactionTask implements Runnable {
                     batch.leaderEpoch() != leaderEpoch
                             || (isLast && position == segment.sizeBytes());
             leaderEpoch = batch.leaderEpoch();
-            var isLastOfProducer = parameters.producerLastOffsets().contains(batch.lastOffset());
-            var retained = filter(batch);
-            removedRecords += batch.recordCount() - retained.recordCount();
-            if (retained.recordCount() > 0 || isBoundary || isLastOfProducer) {
-                cleaned.add(retained);
+            if (!batch.isControl()) {
+                writeRecords(batch, cleaned, isBoundary);
+            } else if (markers.isNextRedundant() && !isBoundary) {
+                changedBatches++;
+            } else {
+                cleaned.add(batch);
             }
             parameters.throttle().accept(batch.sizeBytes());
         }
     }
 
-    private RecordBatch filter(RecordBatch batch) {
-        if (batch.isControl()) {
-            return batch;
+    private void writeRecords(RecordBatch batch, CleanedSegment cleaned, boolean isBoundary) {
+        var retained = isAborted(batch) ? RecordBatchFilter.withoutRecords(batch) : filter(batch);
+        removedRecords += batch.recordCount() - retained.recordCount();
+        if (retained.recordCount() < batch.recordCount() || batch.isTransactional()) {
+            changedBatches++;
         }
+        var isLastOfProducer = parameters.producerLastOffsets().contains(batch.lastOffset());
+        if (retained.recordCount() > 0 || isBoundary || isLastOfProducer) {
+            cleaned.add(
+                    batch.isTransactional()
+                            ? RecordBatchFilter.withoutTransactionalFlag(retained)
+                            : retained);
+        }
+    }
+
+    private RecordBatch filter(RecordBatch batch) {
         var replaced = new int[1];
         try {
             var retained =

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.producer;
 
+import dev.weir.record.RecordBatch;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -13,7 +15,7 @@ import java.util.List;
 public final class AbortedIndex {
 
     /// The index of a log without aborted transactions.
-    public static final AbortedIndex EMPTY = new AbortedIndex(new long[0], 0);
+    public static final AbortedIndex EMPTY = new AbortedIndex(new long[0], 0, false);
 
     private static final int PRODUCER_ID = 0;
     private static final int FIRST_OFFSET = 1;
@@ -29,7 +31,11 @@ public final class AbortedIndex {
 
     private final int count;
 
-    private AbortedIndex(long[] fields, int count) {
+    /// Whether [#with] may write to the unused part of the array.
+    private final boolean ownsArray;
+
+    private AbortedIndex(long[] fields, int count, boolean ownsArray) {
+        this.ownsArray = ownsArray;
         this.fields = fields;
         this.count = count;
     }
@@ -56,18 +62,40 @@ public final class AbortedIndex {
         return found;
     }
 
-    /// Returns an index with one more entry. May be called only once for an instance that is not
-    /// empty.
+    /// Returns whether a batch holds aborted records. Reads only the batch's header.
+    public boolean contains(RecordBatch batch) {
+        for (var aborted : overlapping(batch.baseOffset(), batch.nextOffset())) {
+            if (aborted.contains(batch)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /// Returns the number of transactions.
+    public int size() {
+        return count;
+    }
+
+    /// Returns an equal index that can be extended independently of this one.
+    AbortedIndex fork() {
+        return new AbortedIndex(fields, count, false);
+    }
+
+    /// Returns an index with one more entry. May be called only once, unless this is a [#fork].
     ///
     /// @param laterFirstOffset the lowest offset at which a transaction that ends later can begin
     AbortedIndex with(AbortedTransaction aborted, long laterFirstOffset) {
         int at = count * FIELDS;
-        var target = at < fields.length ? fields : Arrays.copyOf(fields, 2 * at + FIELDS);
+        var target =
+                ownsArray && at < fields.length
+                        ? fields
+                        : Arrays.copyOf(fields, (count + count / 2 + 1) * FIELDS);
         target[at + PRODUCER_ID] = aborted.producerId();
         target[at + FIRST_OFFSET] = aborted.firstOffset();
         target[at + MARKER_OFFSET] = aborted.markerOffset();
         target[at + LATER_FIRST_OFFSET] = laterFirstOffset;
-        return new AbortedIndex(target, count + 1);
+        return new AbortedIndex(target, count + 1, true);
     }
 
     /// Returns an index without the transactions whose markers are below `offset`.
@@ -77,7 +105,8 @@ public final class AbortedIndex {
                 ? this
                 : new AbortedIndex(
                         Arrays.copyOfRange(fields, removed * FIELDS, count * FIELDS),
-                        count - removed);
+                        count - removed,
+                        true);
     }
 
     private int countBelow(long markerOffset) {

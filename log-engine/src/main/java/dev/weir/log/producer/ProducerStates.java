@@ -235,17 +235,16 @@ public final class ProducerStates {
         return transactions == null ? 0 : transactions.indexStartOffset();
     }
 
-    /// Returns the last stable offset, and forgets the ended transactions whose markers are below
-    /// the high watermark.
-    public long lastStableOffset(long highWatermark) {
-        if (transactions == null) {
-            return highWatermark;
+    /// Forgets where the transactions began whose markers are below `endOffset`, which must be
+    /// replicated and durable.
+    public void onReplicated(long endOffset) {
+        if (transactions != null) {
+            transactions.onReplicated(endOffset);
         }
-        transactions.onReplicated(highWatermark);
-        return transactions.stableOffset(highWatermark);
     }
 
-    /// Like [#lastStableOffset], for any limit. Does not change the state.
+    /// Returns the lowest of `limitOffset` and the first offsets of the transactions that have no
+    /// marker below it. For the high watermark, this is the last stable offset.
     public long stableOffset(long limitOffset) {
         return transactions == null ? limitOffset : transactions.stableOffset(limitOffset);
     }
@@ -333,6 +332,13 @@ public final class ProducerStates {
                 });
         snapshot.transactions = transactions == null ? null : transactions.snapshotAt(offset);
         return snapshot;
+    }
+
+    /// Returns an independent copy.
+    public ProducerStates copy() {
+        var copy = snapshotAt(mapEndOffset);
+        copy.transactions = transactions == null ? null : transactions.copy();
+        return copy;
     }
 
     /// Indicates whether the state is still complete after a truncation.

@@ -20,6 +20,10 @@ final class TransactionStates {
     /// lower the last stable offset, and only until the high watermark has passed both.
     static final int MAX_UNREPLICATED = 4_096;
 
+    /// The largest index that a snapshot stores (32 MiB). Recovery rebuilds a larger one from the
+    /// batches.
+    static final int MAX_STORED_ABORTED = 1 << 20;
+
     /// A transaction that has ended, but whose marker is not known to be below the high watermark.
     private record Unreplicated(long firstOffset, long markerOffset) {}
 
@@ -79,9 +83,9 @@ final class TransactionStates {
         }
     }
 
-    /// Forgets the ended transactions whose markers are below the high watermark.
-    void onReplicated(long highWatermark) {
-        while (!unreplicated.isEmpty() && unreplicated.getFirst().markerOffset() < highWatermark) {
+    /// Forgets the ended transactions whose markers are below an offset that will not be truncated.
+    void onReplicated(long endOffset) {
+        while (!unreplicated.isEmpty() && unreplicated.getFirst().markerOffset() < endOffset) {
             unreplicated.removeFirst();
         }
     }
@@ -90,10 +94,11 @@ final class TransactionStates {
     /// marker below it.
     long stableOffset(long limitOffset) {
         long stable = Math.min(limitOffset, firstOpenOffset());
-        for (var transaction : unreplicated) {
-            if (transaction.markerOffset() >= limitOffset) {
-                return Math.min(stable, transaction.firstOffset());
+        for (var transaction : unreplicated.reversed()) {
+            if (transaction.markerOffset() < limitOffset) {
+                break;
             }
+            stable = Math.min(stable, transaction.firstOffset());
         }
         return stable;
     }
@@ -150,23 +155,41 @@ final class TransactionStates {
         return snapshot;
     }
 
+    TransactionStates copy() {
+        var copy = new TransactionStates(indexStartOffset);
+        copy.open.putAll(open);
+        copy.unreplicated.addAll(unreplicated);
+        copy.aborted = aborted.fork();
+        copy.lastChangeOffset = lastChangeOffset;
+        return copy;
+    }
+
+    /// Returns the part of the index that a snapshot stores: all of it, or nothing if it is too
+    /// large.
+    private AbortedIndex storedIndex() {
+        return aborted.size() > MAX_STORED_ABORTED ? AbortedIndex.EMPTY : aborted;
+    }
+
     int encodedBytes() {
         return 2 * Long.BYTES
                 + 2 * Integer.BYTES
                 + open.size() * (2 * Long.BYTES + Short.BYTES)
                 + unreplicated.size() * 2 * Long.BYTES
-                + aborted.encodedBytes();
+                + storedIndex().encodedBytes();
     }
 
     /// Writes the part of a snapshot that [ProducerStates#encodeSnapshot] describes as version 2.
     void encode(ByteBuffer buffer) {
-        buffer.putLong(indexStartOffset).putLong(lastChangeOffset).putInt(open.size());
+        boolean isComplete = storedIndex().size() == aborted.size();
+        buffer.putLong(isComplete ? indexStartOffset : lastChangeOffset + 1)
+                .putLong(lastChangeOffset)
+                .putInt(open.size());
         for (var it : open.values()) {
             buffer.putLong(it.producerId()).putShort(it.epoch()).putLong(it.firstOffset());
         }
         buffer.putInt(unreplicated.size());
         unreplicated.forEach(it -> buffer.putLong(it.firstOffset()).putLong(it.markerOffset()));
-        aborted.encode(buffer);
+        storedIndex().encode(buffer);
     }
 
     static TransactionStates decode(ByteBuffer buffer) {

@@ -6,9 +6,7 @@ import dev.weir.log.LogSlice;
 import dev.weir.log.TimestampedOffset;
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
-import dev.weir.record.EndMarker;
 import dev.weir.record.RecordBatch;
-import dev.weir.record.RecordBatchFormat;
 
 import org.jspecify.annotations.Nullable;
 
@@ -481,8 +479,7 @@ public final class SegmentReader {
     }
 
     /// Passes every batch header from an offset onward to `visitor`, in order. Skips a batch whose
-    /// last offset is corrupt, and marks the segment as corrupt. A transaction marker is passed
-    /// completely, after its CRC has been verified. Blocks on I/O.
+    /// last offset is corrupt, and marks the segment as corrupt. Blocks on I/O.
     ///
     /// @param fromOffset batches that lie entirely below this offset are skipped
     /// @param endOffset iteration stops before the first batch that extends beyond this offset
@@ -524,31 +521,11 @@ public final class SegmentReader {
                 if (batch.nextOffset() > endOffset) {
                     return;
                 }
-                if (batch.nextOffset() > fromOffset) {
-                    visitor.accept(resemblesMarker(batch) ? readMarker(segment, position) : batch);
-                }
                 position += batch.sizeBytes();
+                if (batch.nextOffset() > fromOffset) {
+                    visitor.accept(batch);
+                }
             }
         }
-    }
-
-    /// Returns whether a header is that of a marker, even if one of its fields is corrupt.
-    private static boolean resemblesMarker(RecordBatch header) {
-        return (header.isControl() && header.isTransactional())
-                || ((header.isControl() || header.isTransactional())
-                        && header.producerId() >= 0
-                        && header.baseSequence() == RecordBatchFormat.NO_SEQUENCE);
-    }
-
-    private static RecordBatch readMarker(LogSegment segment, int position) {
-        var bytes = ByteBuffer.allocate(EndMarker.SIZE_BYTES);
-        segment.file().read(position, bytes);
-        var check = BatchValidator.checkStored(bytes.flip(), 0, EndMarker.SIZE_BYTES);
-        if (check instanceof BatchValidationResult.Valid(var marker)) {
-            return marker;
-        }
-        segment.markCorrupt();
-        throw new LogException.CorruptLogException(
-                segment.path(), position, "a valid transaction marker", check.toString());
     }
 }

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.compaction;
+
+import dev.weir.record.EndMarker;
+import dev.weir.record.RecordBatch;
+
+import java.util.BitSet;
+import java.util.LinkedHashMap;
+
+/// Finds the transaction markers that a compaction pass may remove: those whose producer's next
+/// marker has the same outcome.
+///
+/// Replicas compact at different times, so a replica can hold batches of a transaction whose marker
+/// its leader has already removed. It then takes the producer's next marker as the end of that
+/// transaction. Under this rule that marker exists on every replica and has the right outcome, no
+/// matter how long the replica was away. The price is that each producer's last marker, and the
+/// last one before each change of outcome, stay in the log.
+///
+/// The pass presents the log's control batches in offset order twice: first to [#observe], then to
+/// [#isNextRedundant]. Not thread-safe.
+final class RedundantMarkers {
+
+    /// Beyond this number, the producer whose marker is oldest is forgotten and that marker stays.
+    private static final int MAX_PRODUCERS = 100_000;
+
+    /// @param ordinal the number of control batches before this one
+    private record LastMarker(int ordinal, boolean isCommit) {}
+
+    private final LinkedHashMap<Long, LastMarker> lastMarkers = new LinkedHashMap<>();
+    private final BitSet redundant = new BitSet();
+    private int observed;
+    private int checked;
+
+    /// Records the next control batch.
+    void observe(RecordBatch control) {
+        int ordinal = observed++;
+        var marker = EndMarker.decode(control).orElse(null);
+        if (marker == null) {
+            return;
+        }
+        var previous =
+                lastMarkers.putLast(
+                        marker.producerId(), new LastMarker(ordinal, marker.isCommit()));
+        if (previous != null && previous.isCommit() == marker.isCommit()) {
+            redundant.set(previous.ordinal());
+        }
+        if (lastMarkers.size() > MAX_PRODUCERS) {
+            lastMarkers.pollFirstEntry();
+        }
+    }
+
+    /// Moves to the next control batch, and returns whether it may be removed.
+    boolean isNextRedundant() {
+        return redundant.get(checked++);
+    }
+}
