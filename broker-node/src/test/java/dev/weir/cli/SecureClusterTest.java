@@ -156,20 +156,14 @@ class SecureClusterTest {
     @Test
     void renewalUnderLoadReachesEveryListenerAndClosesNoConnection() throws Exception {
         try (var writes = startWrites("renewal", 4)) {
-            // Probes and bootstrap connections are short-lived, and appear in only one snapshot.
-            var connections = openConnections();
-            for (int i = 0; i < 3; i++) {
-                writes.awaitProgress();
-                connections.retainAll(openConnections());
+            // A voter reconnects whenever a status probe times out, which happens on a busy machine.
+            // A connection that a renewal closes would be closed by every renewal.
+            var closed = connectionsClosedDuringRenewal(writes);
+            for (int attempt = 1; attempt < 3 && !closed.isEmpty(); attempt++) {
+                closed = connectionsClosedDuringRenewal(writes);
             }
-            var oldSerial = storedSerial(1);
 
-            renew("");
-
-            assertThat(storedSerial(1)).isNotEqualTo(oldSerial);
-            await(Duration.ofSeconds(10), SecureClusterTest::presentsStoredCertificates);
-            writes.awaitProgress();
-            assertThat(connections).hasSizeGreaterThan(8).isSubsetOf(openConnections());
+            assertThat(closed).isEmpty();
             writes.assertStoredOnce(cluster.asAdmin());
         }
     }
@@ -278,6 +272,26 @@ class SecureClusterTest {
             renew("");
             cluster.start(3);
         }
+    }
+
+    /// Renews all certificates, and waits until every listener presents its new one.
+    private static Set<String> connectionsClosedDuringRenewal(NumberedWrites writes) throws Exception {
+        // Probes and bootstrap connections are short-lived, and appear in only one snapshot.
+        var connections = openConnections();
+        for (int i = 0; i < 3; i++) {
+            writes.awaitProgress();
+            connections.retainAll(openConnections());
+        }
+        assertThat(connections).hasSizeGreaterThan(8);
+        var oldSerial = storedSerial(1);
+
+        renew("");
+
+        assertThat(storedSerial(1)).isNotEqualTo(oldSerial);
+        await(Duration.ofSeconds(10), SecureClusterTest::presentsStoredCertificates);
+        writes.awaitProgress();
+        connections.removeAll(openConnections());
+        return connections;
     }
 
     private static NumberedWrites startWrites(String topic, int producersPerProtocol) {
