@@ -72,6 +72,7 @@ class ClientDocsTest {
             classes = {
                 ConnectionConfig.class,
                 ProducerConfig.class,
+                TransactionConfig.class,
                 ConsumerConfig.class,
                 ReaderConfig.class
             })
@@ -83,7 +84,13 @@ class ClientDocsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(classes = {ConnectionConfig.class, ProducerConfig.class, ReaderConfig.class})
+    @ValueSource(
+            classes = {
+                ConnectionConfig.class,
+                ProducerConfig.class,
+                TransactionConfig.class,
+                ReaderConfig.class
+            })
     void everySettingHasWithMethod(Class<?> config) throws Exception {
         for (var setting : config.getRecordComponents()) {
             var name = setting.getName();

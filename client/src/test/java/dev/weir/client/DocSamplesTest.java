@@ -49,6 +49,19 @@ class DocSamplesTest {
     }
 
     @Test
+    void transactionSamplesCommitRecordsAndOffsets() {
+        node.createTopic("accounts", 1);
+        node.createTopic("invoices", 1);
+
+        samples.transfer();
+        samples.consumeInTransactions();
+
+        assertThat(node.transactions.committedValues(node.partition("accounts", 0))).hasSize(2);
+        assertThat(node.transactions.committedValues(node.partition("invoices", 0)))
+                .containsExactly("invoice for 2 lock gates");
+    }
+
+    @Test
     void concurrentHandlerSampleProcessesRecord() {
         samples.run();
     }

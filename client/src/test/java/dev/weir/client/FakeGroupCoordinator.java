@@ -72,6 +72,11 @@ final class FakeGroupCoordinator extends GroupServiceGrpc.GroupServiceImplBase {
         return next;
     }
 
+    /// Returns the ID of the current member, or an empty string if there is none.
+    String memberId() {
+        return memberId;
+    }
+
     /// Breaks all streams. The member can reconnect with its member ID.
     void disconnectAll() {
         streams.forEach(stream -> stream.end(Status.UNAVAILABLE.asRuntimeException()));

@@ -76,6 +76,7 @@ final class FakeNode implements AutoCloseable {
     final AtomicLong nextProducerId = new AtomicLong(1_000);
     final AtomicInteger nextEpoch = new AtomicInteger();
     final FakeFetchService fetch = new FakeFetchService(this);
+    final FakeTransactionCoordinator transactions;
     volatile Function<ProduceRequest, Reaction> reaction = _ -> Reaction.ACCEPT;
 
     /// The leader address in topic descriptions, or empty for this node's address.
@@ -99,6 +100,7 @@ final class FakeNode implements AutoCloseable {
     /// Creates and starts a node that serves the given group coordinator.
     FakeNode(FakeGroupCoordinator group) throws IOException {
         this.group = group;
+        this.transactions = new FakeTransactionCoordinator(group);
         start();
     }
 
@@ -110,6 +112,7 @@ final class FakeNode implements AutoCloseable {
                         .addService(new FakeProduceService())
                         .addService(fetch)
                         .addService(group)
+                        .addService(transactions)
                         .build()
                         .start();
         port = server.getPort();

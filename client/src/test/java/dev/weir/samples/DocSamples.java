@@ -10,6 +10,7 @@ import dev.weir.client.ConsumerConfig;
 import dev.weir.client.ConsumerRecord;
 import dev.weir.client.Credentials;
 import dev.weir.client.ProducerConfig;
+import dev.weir.client.ProducerRecord;
 import dev.weir.client.Serde;
 import dev.weir.client.TypedTopic;
 import dev.weir.client.WeirClient;
@@ -17,6 +18,7 @@ import dev.weir.client.WeirClient;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -141,6 +143,50 @@ public final class DocSamples {
                     },
                     16);
         }
+    }
+
+    /// Writes an invoice for each order exactly once, until the thread is interrupted.
+    public void transform() {
+        try (var consumer = client.consumer(ConsumerConfig.of("billing", "orders"))) {
+            consumer.transform(records -> records.stream().map(this::invoice).toList(), 16);
+        }
+    }
+
+    /// Writes two records atomically to the topic `accounts`.
+    public void transfer() {
+        var accounts = new TypedTopic<>("accounts", Serde.STRING, Serde.LONG);
+        try (var transactions = client.transactions("transfers-1")) {
+            transactions.run(
+                    tx -> {
+                        tx.send(accounts.record("alice", -100L));
+                        tx.send(accounts.record("bob", 100L));
+                    });
+        }
+    }
+
+    /// Commits invoices and the offsets of their orders in transactions.
+    public void consumeInTransactions() {
+        var config = ConsumerConfig.builder("billing").topics("orders").manualCommit().build();
+        try (var consumer = client.consumer(config);
+                var transactions = client.transactions("billing-1")) {
+            while (isRunning()) {
+                var records = consumer.poll(Duration.ofSeconds(1));
+                if (!records.isEmpty()) {
+                    var last = records.getLast();
+                    transactions.run(
+                            tx -> {
+                                tx.commitOffsets(
+                                        consumer, Map.of(last.partition(), last.offset() + 1));
+                                records.forEach(order -> tx.send(invoice(order)));
+                            });
+                }
+            }
+        }
+    }
+
+    private ProducerRecord invoice(ConsumerRecord order) {
+        bill(orders.key(order), orders.value(order));
+        return ProducerRecord.ofUtf8("invoices", "invoice for " + orders.value(order));
     }
 
     /// Returns a custom serde that stores orders as JSON.
