@@ -64,7 +64,18 @@ abstract class AbstractBenchCommand extends ClientCommand {
     ///
     /// @param bytes the total size of the record values
     /// @param seconds the elapsed time
-    record Measurement(long records, long bytes, double seconds, LatencyHistogram latency) {}
+    /// @param commitLatency one value per transaction; empty if there were none
+    record Measurement(
+            long records,
+            long bytes,
+            double seconds,
+            LatencyHistogram latency,
+            LatencyHistogram commitLatency) {
+
+        Measurement(long records, long bytes, double seconds, LatencyHistogram latency) {
+            this(records, bytes, seconds, latency, new LatencyHistogram());
+        }
+    }
 
     /// Runs the workload and returns its measurement.
     abstract Measurement measure(WeirClient client, int partitions) throws Exception;
@@ -117,14 +128,25 @@ abstract class AbstractBenchCommand extends ClientCommand {
                         totalCpu == null
                                 ? "not measured (use --pids)"
                                 : "%.2f".formatted(totalCpu));
-        out().println(
-                        JsonBuilder.object()
-                                .put("records", measurement.records())
-                                .put("recordsPerSecond", recordsPerSecond)
-                                .put("megabytesPerSecond", megabytesPerSecond)
-                                .put("latencyMs", latency.toJson())
-                                .put("clientCpuSecondsPerGb", clientCpu)
-                                .put("totalCpuSecondsPerGb", totalCpu));
+        var json =
+                JsonBuilder.object()
+                        .put("records", measurement.records())
+                        .put("recordsPerSecond", recordsPerSecond)
+                        .put("megabytesPerSecond", megabytesPerSecond)
+                        .put("latencyMs", latency.toJson())
+                        .put("clientCpuSecondsPerGb", clientCpu)
+                        .put("totalCpuSecondsPerGb", totalCpu);
+        var commits = measurement.commitLatency();
+        if (commits.count() > 0) {
+            err().printf(
+                            "%,d transactions; commit latency ms p50 %.2f, p99 %.2f, max %.2f%n",
+                            commits.count(),
+                            commits.percentileMs(0.50),
+                            commits.percentileMs(0.99),
+                            commits.maxMs());
+            json.put("transactions", commits.count()).put("commitLatencyMs", commits.toJson());
+        }
+        out().println(json);
     }
 
     final long records() {

@@ -8,6 +8,8 @@ import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.Receipt;
 import dev.weir.client.SendCallback;
+import dev.weir.client.TransactionConfig;
+import dev.weir.client.Transactions;
 import dev.weir.client.WeirClient;
 import dev.weir.record.Compression;
 
@@ -17,6 +19,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 import java.time.Duration;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 
 /// The `weir bench produce` command, which measures maximum produce throughput. Latency is the time
@@ -31,11 +34,15 @@ import java.util.concurrent.atomic.AtomicReference;
             "Examples:",
             "  weir topic create bench --partitions 6",
             "  weir bench produce --topic bench --records 3000000 --record-size 1024 --acks all"
-                    + " --pids 4711"
+                    + " --pids 4711",
+            "  weir bench produce --topic bench --transaction-ms 100"
         })
 final class BenchProduceCommand extends AbstractBenchCommand {
 
     private static final Duration FLUSH_TIMEOUT = Duration.ofMinutes(5);
+
+    /// Half of the default transaction timeout.
+    private static final long MAX_TRANSACTION_MS = 30_000;
 
     /// Limits progress updates to one per 1,024 records.
     private static final long PROGRESS_MASK = 1023;
@@ -86,6 +93,15 @@ final class BenchProduceCommand extends AbstractBenchCommand {
                     "The number of records to send before measuring. Default: ${DEFAULT-VALUE}.")
     private long warmUpRecords;
 
+    @Option(
+            names = "--transaction-ms",
+            converter = UnitConverters.Millis.class,
+            paramLabel = "MS",
+            description =
+                    "Send in transactions, and commit each after this time. Also reports the commit"
+                            + " latency, which includes the wait for the last acknowledgements.")
+    private @Nullable Long transactionMs;
+
     private final AtomicReference<@Nullable ClientException> failure = new AtomicReference<>();
 
     @Override
@@ -97,6 +113,9 @@ final class BenchProduceCommand extends AbstractBenchCommand {
                         .withBatchBytes(batchBytes)
                         .withLinger(Duration.ofMillis(lingerMs));
         var records = prepare(partitions);
+        if (transactionMs != null) {
+            return measureTransactions(client, config, records, transactionMs);
+        }
         var latency = new LatencyHistogram();
         double seconds;
         try (var producer = client.producer(config)) {
@@ -107,6 +126,52 @@ final class BenchProduceCommand extends AbstractBenchCommand {
             seconds = sendAll(producer, records, records(), latency);
         }
         return new Measurement(records(), records() * recordSize(), seconds, latency);
+    }
+
+    private Measurement measureTransactions(
+            WeirClient client, ProducerConfig producer, ProducerRecord[] records, long durationMs) {
+        if (durationMs < 1 || durationMs > MAX_TRANSACTION_MS || acks != Acks.ALL) {
+            throw new CommandFailedException(
+                    "--transaction-ms must be from 1 to %d, and requires --acks all"
+                            .formatted(MAX_TRANSACTION_MS));
+        }
+        var config = TransactionConfig.of("weir-bench-" + UUID.randomUUID()).withProducer(producer);
+        try (var transactions = client.transactions(config)) {
+            if (warmUpRecords > 0) {
+                commitAll(
+                        transactions, new BenchTransactionBody(records, warmUpRecords, durationMs));
+                endWarmUp();
+            }
+            var body = new BenchTransactionBody(records, records(), durationMs);
+            double seconds = commitAll(transactions, body);
+            return new Measurement(
+                    records(),
+                    records() * recordSize(),
+                    seconds,
+                    body.latency(),
+                    body.commitLatency());
+        }
+    }
+
+    /// Runs transactions until all records of `body` are committed.
+    ///
+    /// @return the elapsed time in seconds
+    private double commitAll(Transactions transactions, BenchTransactionBody body) {
+        var progress = new ProgressLine(err());
+        var startNs = System.nanoTime();
+        try {
+            while (body.committed() < body.count()) {
+                transactions.run(body);
+                body.onCommitted();
+                progress.update(
+                        () ->
+                                progressLine(
+                                        body.committed(), body.count(), startNs, body.latency()));
+            }
+            return (System.nanoTime() - startNs) / 1e9;
+        } finally {
+            progress.done();
+        }
     }
 
     /// Sends `count` records and waits until all are acknowledged.
