@@ -2,6 +2,7 @@
 package dev.weir.cli;
 
 import dev.weir.client.ClientException;
+import dev.weir.client.IsolationLevel;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
@@ -20,6 +21,7 @@ import java.io.FileOutputStream;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -44,6 +46,7 @@ import java.util.concurrent.TimeUnit;
             "  weir consume orders --partition 0 --offset 42 --max-records 1",
             "  weir consume orders --offset -10 --until-end",
             "  weir consume orders --group billing",
+            "  weir consume orders --from-beginning --isolation-level read_uncommitted",
             "  weir consume orders --timestamp -1h --format '%%p %%o %%t" + " %%k=%%v\\n" + "'",
             "",
             "Fields of --format: %%k key, %%v value, %%o offset, %%p partition, %%t timestamp (ms),"
@@ -73,8 +76,17 @@ final class ConsumeCommand extends ClientCommand {
     @Option(
             names = "--until-end",
             description =
-                    "Exit at the high watermark that each partition had when the command started.")
+                    "Exit at the high watermark that each partition had when the command started."
+                        + " Waits for the transactions that are open below it.")
     private boolean untilEnd;
+
+    @Option(
+            names = "--isolation-level",
+            paramLabel = "LEVEL",
+            description =
+                    "read_committed (default) leaves out the records of aborted transactions and"
+                        + " waits for open ones. read_uncommitted writes all records.")
+    private String isolationLevel = "read_committed";
 
     @Option(
             names = "--skip-corrupt",
@@ -144,6 +156,7 @@ final class ConsumeCommand extends ClientCommand {
     @Override
     void run(WeirClient client) throws IOException {
         var position = position();
+        var config = readerConfig();
         var lineFormat = RecordLineFormatter.parse(format);
         if (maxRecords < 1) {
             throw new CommandFailedException("--max-records " + maxRecords + ": use 1 or more");
@@ -163,7 +176,7 @@ final class ConsumeCommand extends ClientCommand {
             return;
         }
         var out = new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), BUFFER_BYTES);
-        var config = ReaderConfig.DEFAULT.withSkipCorrupt(skipCorrupt);
+
         var selected = endOffsets == null ? partitions : endOffsets.keySet();
         // Following a whole topic includes partitions that are added later.
         boolean isWholeTopic =
@@ -265,6 +278,20 @@ final class ConsumeCommand extends ClientCommand {
         return topic;
     }
 
+    private ReaderConfig readerConfig() {
+        var level =
+                switch (isolationLevel.toLowerCase(Locale.ROOT).replace('-', '_')) {
+                    case "read_committed" -> IsolationLevel.READ_COMMITTED;
+                    case "read_uncommitted" -> IsolationLevel.READ_UNCOMMITTED;
+                    default ->
+                            throw new CommandFailedException(
+                                    "--isolation-level "
+                                            + isolationLevel
+                                            + ": use read_committed or read_uncommitted");
+                };
+        return ReaderConfig.DEFAULT.withSkipCorrupt(skipCorrupt).withIsolationLevel(level);
+    }
+
     private StartPosition position() {
         var chosen = start;
         if (chosen == null) {
@@ -319,11 +346,11 @@ final class ConsumeCommand extends ClientCommand {
             Map<TopicPartition, Long> startOffsets) {
         var from = group() == null ? position : StartPosition.EARLIEST;
         var endOffsets = new HashMap<TopicPartition, Long>();
-        try (var reader = client.reader(ReaderConfig.DEFAULT)) {
+        try (var reader = client.reader(readerConfig())) {
             for (var each : partitions) {
                 var startOffset = startOffsets.get(each);
                 var first = startOffset == null ? reader.offsetFor(each, from) : startOffset;
-                var end = reader.offsetFor(each, StartPosition.LATEST);
+                var end = reader.endOffset(each);
                 if (first < end) {
                     endOffsets.put(each, end);
                 }

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /// The source of the records that `weir consume` prints: manually assigned partitions or a consumer
 /// group member.
@@ -21,6 +22,10 @@ interface ConsumeRecordSource extends AutoCloseable {
     ///
     /// @return records of one partition in offset order, or an empty list on timeout
     List<ConsumerRecord> poll(Duration timeout) throws IOException;
+
+    /// Returns the offset at which the next poll continues in a partition that the last poll
+    /// returned.
+    OptionalLong position(TopicPartition partition);
 
     /// Stops consuming a partition. Records from `offset` on count as not consumed.
     void stop(TopicPartition partition, long offset);

@@ -22,6 +22,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
@@ -140,6 +141,11 @@ final class GroupRecordSource implements ConsumeRecordSource {
         // If this commit fails, the next one includes its offsets. Only a failure of the final
         // commit is reported.
         var _ = consumer.commitAsync();
+    }
+
+    @Override
+    public OptionalLong position(TopicPartition partition) {
+        return consumer.position(partition);
     }
 
     /// Seeks back to `offset`, so that records polled beyond it are left for the next consumer.

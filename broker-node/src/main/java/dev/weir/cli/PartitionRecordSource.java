@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 
 /// The record source of `weir consume` without a group. It reads manually assigned partitions and
 /// commits no offsets.
@@ -41,6 +42,11 @@ record PartitionRecordSource(Reader reader) implements ConsumeRecordSource {
     @Override
     public List<ConsumerRecord> poll(Duration timeout) {
         return reader.poll(timeout);
+    }
+
+    @Override
+    public OptionalLong position(TopicPartition partition) {
+        return reader.position(partition);
     }
 
     @Override

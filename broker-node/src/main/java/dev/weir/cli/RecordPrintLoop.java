@@ -87,15 +87,15 @@ final class RecordPrintLoop {
     private void write(List<ConsumerRecord> records) throws IOException {
         var partition = records.getFirst().partition();
         var end = endOffsets == null ? Long.MAX_VALUE : endOffsets.getOrDefault(partition, 0L);
-        var next = 0L;
+        // The position is past the transaction markers that follow the records.
+        var next = source.position(partition).orElse(records.getLast().offset() + 1);
         for (var record : records) {
-            next = record.offset();
-            if (written == maxRecords || next >= end) {
+            if (written == maxRecords || record.offset() >= end) {
+                next = record.offset();
                 break;
             }
             formatter.write(out, partition.partition(), record.record());
             written++;
-            next++;
         }
         if (endOffsets != null && next >= end) {
             endOffsets.remove(partition);

@@ -5,6 +5,7 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.fetch.RecordSearchFilter;
 import dev.weir.broker.resend.RecordResender;
 import dev.weir.client.ClientException;
+import dev.weir.client.IsolationLevel;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
@@ -159,7 +160,10 @@ final class ResendCommand extends ClientCommand {
                 PartitionArgumentResolver.partitions(client, source, partition).stream()
                         .map(Task::new)
                         .toList();
-        try (var reader = client.reader(ReaderConfig.DEFAULT)) {
+        // The ranges extend to the high watermark, because committed records can lie behind an open
+        // transaction. The resender reads only committed records, and waits for that transaction.
+        var config = ReaderConfig.DEFAULT.withIsolationLevel(IsolationLevel.READ_UNCOMMITTED);
+        try (var reader = client.reader(config)) {
             for (var task : tasks) {
                 try {
                     task.nextOffset =

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /// The record source of `weir consume --offset`, which reads each partition from a given offset. If
 /// a partition has not reached that offset yet, it waits for it while the other partitions are
@@ -32,7 +33,7 @@ final class StartOffsetRecordSource implements ConsumeRecordSource {
         this.startOffsets = Map.copyOf(startOffsets);
         startOffsets.forEach(
                 (partition, first) -> {
-                    var end = source.reader().offsetFor(partition, StartPosition.LATEST);
+                    var end = source.reader().endOffset(partition);
                     if (end < first) {
                         endsBeforeStart.put(partition, end);
                     }
@@ -54,7 +55,7 @@ final class StartOffsetRecordSource implements ConsumeRecordSource {
                             ? offset
                             : Math.max(
                                     reader.offsetFor(partition, StartPosition.EARLIEST),
-                                    reader.offsetFor(partition, StartPosition.LATEST) + offset));
+                                    reader.endOffset(partition) + offset));
         }
         return startOffsets;
     }
@@ -84,6 +85,11 @@ final class StartOffsetRecordSource implements ConsumeRecordSource {
         return records.getFirst().offset() >= first
                 ? records
                 : records.stream().filter(record -> record.offset() >= first).toList();
+    }
+
+    @Override
+    public OptionalLong position(TopicPartition partition) {
+        return source.position(partition);
     }
 
     @Override

@@ -406,8 +406,8 @@ public final class Consumer implements AutoCloseable {
                 : reader.position(partition);
     }
 
-    /// Returns the last known high watermark minus the position, or empty until both are known.
-    /// Does not block.
+    /// Returns the number of readable offsets after the position, as [Reader#lag] does. Does not
+    /// block.
     ///
     /// @throws IllegalArgumentException if the partition is not assigned
     public OptionalLong lag(TopicPartition partition) {

@@ -115,6 +115,7 @@ public record ConsumerConfig(
         private String clientId = "";
         private ReaderConfig reader = ReaderConfig.DEFAULT;
         private boolean skipCorrupt;
+        private @Nullable IsolationLevel isolationLevel;
 
         private Builder(String groupId) {
             this.groupId = groupId;
@@ -212,11 +213,20 @@ public record ConsumerConfig(
             return this;
         }
 
+        /// Sets whether the records of open and aborted transactions are delivered. It overrides
+        /// the level of the reader configuration, whose default is `READ_COMMITTED`.
+        public Builder isolationLevel(IsolationLevel level) {
+            isolationLevel = level;
+            return this;
+        }
+
         /// Returns the configuration.
         ///
         /// @throws IllegalArgumentException if there is neither a topic nor a pattern, or a value
         ///   is invalid
         public ConsumerConfig build() {
+            var isolated =
+                    isolationLevel == null ? reader : reader.withIsolationLevel(isolationLevel);
             return new ConsumerConfig(
                     groupId,
                     topics,
@@ -228,7 +238,7 @@ public record ConsumerConfig(
                     groupInstanceId,
                     rebalanceTimeout,
                     clientId,
-                    skipCorrupt ? reader.withSkipCorrupt(true) : reader);
+                    skipCorrupt ? isolated.withSkipCorrupt(true) : isolated);
         }
     }
 }

@@ -395,7 +395,7 @@ final class FetchSubscriptionManager {
         var subscribe =
                 assignment.buildSubscribe(
                         ++lastId,
-                        config.maxPushBytes(),
+                        config,
                         topicAssignments.partitionCount(assignment.partition.topic()));
         byId.put(assignment.subscriptionId(), assignment);
         stream.subscribe(subscribe);

@@ -8,5 +8,7 @@ import dev.weir.record.RecordBatch;
 ///
 /// @param fromOffset the first requested offset, inclusive; the caller must skip the batch's
 ///   records below it
-/// @param batch the encoded batch; never a control batch
+/// @param batch the encoded batch; never a control batch. A batch without records stands for
+///   offsets that have none: transaction markers, aborted records, or records that compaction
+///   removed.
 public record FetchedBatch(TopicPartition partition, long fromOffset, RecordBatch batch) {}

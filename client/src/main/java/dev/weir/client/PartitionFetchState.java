@@ -7,13 +7,11 @@ import dev.weir.api.v1.Subscribe;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.client.core.FetchPosition;
 import dev.weir.client.core.RetryBackoff;
-import dev.weir.record.RecordBatch;
 
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.Iterator;
 import java.util.OptionalLong;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -30,7 +28,7 @@ final class PartitionFetchState {
     record CompletedFetch(
             PartitionFetchState assignment,
             FetchStreamCall stream,
-            Iterator<RecordBatch> batches,
+            ResponseBatches batches,
             int sizeBytes,
             boolean holdsCredit) {
 
@@ -261,7 +259,7 @@ final class PartitionFetchState {
     ///
     /// @param partitionCount the topic's partition count as known to the reader if the whole topic
     ///   is assigned, otherwise 0
-    Subscribe buildSubscribe(int id, int maxPushBytes, int partitionCount) {
+    Subscribe buildSubscribe(int id, ReaderConfig config, int partitionCount) {
         subscriptionId = id;
         var position = cursor.position();
         var from = position.isPresent() ? StartPosition.at(position.getAsLong()) : start;
@@ -274,7 +272,8 @@ final class PartitionFetchState {
                                         : TopicRef.newBuilder().setId(topicId).build())
                         .setPartition(partition.partition())
                         .setStart(ProtoConverter.startPosition(from))
-                        .setMaxBytes(maxPushBytes);
+                        .setMaxBytes(config.maxPushBytes())
+                        .setIsolationLevel(config.isolationLevel().toProto());
         if (partitionCount > 0) {
             subscribe.setTopicPartitions(partitionCount);
         }

@@ -6,7 +6,8 @@ import com.google.protobuf.ByteString;
 import dev.weir.api.v1.FetchResponse;
 import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.ListOffsetsRequest;
-import dev.weir.record.RecordBatches;
+import dev.weir.record.RecordBatch;
+import dev.weir.record.RecordBatchFilter;
 import dev.weir.record.RecordFormatException;
 
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,8 @@ import java.util.concurrent.TimeUnit;
 
 /// Reads committed records from explicitly assigned partitions, without a consumer group, like a
 /// Kafka consumer that uses `assign()`. Created by [WeirClient].
+///
+/// By default it gets only the committed records of transactions; see [IsolationLevel].
 ///
 /// Nodes push records under credit-based flow control. The reader returns credit as records are
 /// polled, so it buffers at most [ReaderConfig#creditBytes] per node. Broken connections are
@@ -149,7 +152,8 @@ public final class Reader implements AutoCloseable {
     }
 
     /// Returns the next batch in its stored format, with its CRC verified but its records not
-    /// decoded, and advances the position past it. Intended for high-throughput applications.
+    /// decoded, and advances the position past it. Intended for high-throughput applications. The
+    /// batch may have no records; see [FetchedBatch].
     ///
     /// @param timeout the maximum time to wait; the call can take one second longer while the
     ///   cluster is unreachable
@@ -188,11 +192,28 @@ public final class Reader implements AutoCloseable {
                 throw corruption;
             }
             isRead = corruption == null;
+            if (isRead) {
+                skipTrailingMarkers(assignment);
+            }
             return decoded.records();
         } finally {
             if (!isRead) {
                 resetSubscription(assignment);
             }
+        }
+    }
+
+    /// Advances the position past the markers that follow the records just taken, so that a commit
+    /// after processing these records leaves no lag.
+    private void skipTrailingMarkers(PartitionFetchState assignment) {
+        if (currentFetch == null || currentFetch.assignment() != assignment) {
+            return;
+        }
+        var batches = currentFetch.batches();
+        for (var batch = batches.skipIfWithoutRecords();
+                batch != null;
+                batch = batches.skipIfWithoutRecords()) {
+            assignment.cursor.advanceTo(batch.nextOffset());
         }
     }
 
@@ -253,42 +274,68 @@ public final class Reader implements AutoCloseable {
         return assignment(partition).cursor.highWatermark();
     }
 
-    /// Returns [#highWatermark] minus [#position], at least 0, or empty until both are known. Sends
-    /// no request.
+    /// Returns the last stable offset last received (an exclusive offset), or empty before the
+    /// first fetch response. It is below the high watermark while a transaction is open. Sends no
+    /// request.
+    ///
+    /// @throws IllegalArgumentException if the partition is not assigned
+    public OptionalLong lastStableOffset(TopicPartition partition) {
+        return assignment(partition).cursor.lastStableOffset();
+    }
+
+    /// Returns the number of readable offsets after the [#position], up to the [#lastStableOffset]
+    /// or, with `READ_UNCOMMITTED`, the [#highWatermark]. Empty until these are known. Sends no
+    /// request.
     ///
     /// @throws IllegalArgumentException if the partition is not assigned
     public OptionalLong lag(TopicPartition partition) {
-        var cursor = assignment(partition).cursor;
-        return cursor.position().isPresent() && cursor.highWatermark().isPresent()
-                ? OptionalLong.of(
-                        Math.max(
-                                0,
-                                cursor.highWatermark().getAsLong() - cursor.position().getAsLong()))
+        var position = position(partition);
+        var end =
+                config.isolationLevel() == IsolationLevel.READ_COMMITTED
+                        ? lastStableOffset(partition)
+                        : highWatermark(partition);
+        return position.isPresent() && end.isPresent()
+                ? OptionalLong.of(Math.max(0, end.getAsLong() - position.getAsLong()))
                 : OptionalLong.empty();
     }
 
     /// Fetches the current high watermark of each partition from its leader. Blocks. The partitions
     /// need not be assigned.
     ///
+    /// A reader whose [#position] has reached this offset has seen every transaction that was
+    /// committed before the call. That is not true of the last stable offset, which an earlier open
+    /// transaction holds back, so the result does not depend on the isolation level.
+    ///
     /// @throws ClientException if a partition does not exist or a request times out
     public Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions) {
         var ends = new HashMap<TopicPartition, Long>();
         for (var partition : partitions) {
-            ends.put(partition, offsetFor(partition, StartPosition.LATEST));
+            ends.put(partition, endOffset(partition));
         }
         return Map.copyOf(ends);
     }
 
-    /// Resolves a position to an offset by querying the partition's leader. Blocks. The partition
-    /// need not be assigned.
+    /// Like [#endOffsets], for one partition.
+    public long endOffset(TopicPartition partition) {
+        return listOffset(partition, StartPosition.LATEST, IsolationLevel.READ_UNCOMMITTED);
+    }
+
+    /// Resolves a position to the offset at which this reader would start, by querying the
+    /// partition's leader. Blocks. The partition need not be assigned.
     ///
     /// @throws ClientException if the request is rejected or times out
     public long offsetFor(TopicPartition partition, StartPosition position) {
+        return listOffset(partition, position, config.isolationLevel());
+    }
+
+    private long listOffset(
+            TopicPartition partition, StartPosition position, IsolationLevel isolationLevel) {
         var request =
                 ListOffsetsRequest.newBuilder()
                         .setTopic(ProtoConverter.topicRef(partition.topic()))
                         .setPartition(partition.partition())
-                        .setPosition(ProtoConverter.startPosition(position));
+                        .setPosition(ProtoConverter.startPosition(position))
+                        .setIsolationLevel(isolationLevel.toProto());
         var assigned = subscriptions.find(partition);
         if (assigned != null && assigned.cursor.leaderEpoch() >= 0) {
             request.setLeaderEpoch(assigned.cursor.leaderEpoch());
@@ -320,6 +367,10 @@ public final class Reader implements AutoCloseable {
                 switch (assignment.cursor.onBatch(batch)) {
                     case DELIVER -> {
                         return new FetchedBatch(assignment.partition, fromOffset, batch);
+                    }
+                    case DELIVER_OFFSETS -> {
+                        var empty = RecordBatch.at(RecordBatchFilter.placeholderFor(batch), 0);
+                        return new FetchedBatch(assignment.partition, fromOffset, empty);
                     }
                     case SKIP -> {}
                     case CORRUPT ->
@@ -454,12 +505,16 @@ public final class Reader implements AutoCloseable {
                 response.hasStartOffset()
                         ? OptionalLong.of(response.getStartOffset())
                         : OptionalLong.empty());
+        assignment.cursor.onLastStableOffset(
+                response.hasLastStableOffset()
+                        ? response.getLastStableOffset()
+                        : response.getHighWatermark());
         int sizeBytes = response.getRecordBatches().size();
         if (sizeBytes > 0) {
-            var batches = RecordBatches.in(ByteStrings.unwrap(response.getRecordBatches()));
+            var batches = new ResponseBatches(ByteStrings.unwrap(response.getRecordBatches()));
             var next =
                     new PartitionFetchState.CompletedFetch(
-                            assignment, stream, batches.iterator(), sizeBytes, true);
+                            assignment, stream, batches, sizeBytes, true);
             if (!assignment.isPaused()) {
                 currentFetch = next;
             } else if (subscriptions.bufferedBytes() + sizeBytes > config.creditBytes()) {

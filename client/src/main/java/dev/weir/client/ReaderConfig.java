@@ -13,10 +13,16 @@ package dev.weir.client;
 ///   receives records slightly later than from the leader.
 /// @param skipCorrupt whether corrupt batches are skipped and counted; otherwise polling fails at a
 ///   corrupt batch
-public record ReaderConfig(long creditBytes, int maxPushBytes, String rack, boolean skipCorrupt) {
+/// @param isolationLevel whether the records of open and aborted transactions are read
+public record ReaderConfig(
+        long creditBytes,
+        int maxPushBytes,
+        String rack,
+        boolean skipCorrupt,
+        IsolationLevel isolationLevel) {
 
-    /// The defaults: 2 MiB of credit, 1 MiB per response, no rack, and no skipping of corrupt
-    /// batches.
+    /// The defaults: 2 MiB of credit, 1 MiB per response, no rack, no skipping of corrupt batches,
+    /// and `READ_COMMITTED`.
     ///
     /// More credit helps on high-latency links, because a node sends at most `creditBytes` per
     /// round trip. On low-latency links it reduces throughput, because data that is buffered for
@@ -37,6 +43,11 @@ public record ReaderConfig(long creditBytes, int maxPushBytes, String rack, bool
         }
     }
 
+    /// Creates a configuration with `READ_COMMITTED`.
+    public ReaderConfig(long creditBytes, int maxPushBytes, String rack, boolean skipCorrupt) {
+        this(creditBytes, maxPushBytes, rack, skipCorrupt, IsolationLevel.READ_COMMITTED);
+    }
+
     /// Creates a configuration that reads from leaders and does not skip corrupt batches.
     public ReaderConfig(long creditBytes, int maxPushBytes) {
         this(creditBytes, maxPushBytes, "", false);
@@ -44,22 +55,27 @@ public record ReaderConfig(long creditBytes, int maxPushBytes, String rack, bool
 
     /// Returns a copy with the given flow-control window, which must be at least `maxPushBytes`.
     public ReaderConfig withCreditBytes(long newCreditBytes) {
-        return new ReaderConfig(newCreditBytes, maxPushBytes, rack, skipCorrupt);
+        return new ReaderConfig(newCreditBytes, maxPushBytes, rack, skipCorrupt, isolationLevel);
     }
 
     /// Returns a copy with the given response size limit, which must be at most `creditBytes`.
     public ReaderConfig withMaxPushBytes(int newMaxPushBytes) {
-        return new ReaderConfig(creditBytes, newMaxPushBytes, rack, skipCorrupt);
+        return new ReaderConfig(creditBytes, newMaxPushBytes, rack, skipCorrupt, isolationLevel);
     }
 
     /// Returns a copy with the given rack.
     public ReaderConfig withRack(String newRack) {
-        return new ReaderConfig(creditBytes, maxPushBytes, newRack, skipCorrupt);
+        return new ReaderConfig(creditBytes, maxPushBytes, newRack, skipCorrupt, isolationLevel);
     }
 
     /// Returns a copy that skips corrupt batches, or fails at them. The records of a skipped batch
     /// are not delivered.
     public ReaderConfig withSkipCorrupt(boolean newSkipCorrupt) {
-        return new ReaderConfig(creditBytes, maxPushBytes, rack, newSkipCorrupt);
+        return new ReaderConfig(creditBytes, maxPushBytes, rack, newSkipCorrupt, isolationLevel);
+    }
+
+    /// Returns a copy with the given isolation level.
+    public ReaderConfig withIsolationLevel(IsolationLevel newIsolationLevel) {
+        return new ReaderConfig(creditBytes, maxPushBytes, rack, skipCorrupt, newIsolationLevel);
     }
 }

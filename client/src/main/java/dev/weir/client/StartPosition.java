@@ -8,13 +8,14 @@ public sealed interface StartPosition {
     /// Starts at the log start offset.
     StartPosition EARLIEST = new Earliest();
 
-    /// Starts at the high watermark.
+    /// Starts at the end of the readable records.
     StartPosition LATEST = new Latest();
 
     /// The log start offset, which is the oldest retained record.
     record Earliest() implements StartPosition {}
 
-    /// The high watermark, so that only records committed from now on are read.
+    /// The last stable offset, or the high watermark with [IsolationLevel#READ_UNCOMMITTED], so
+    /// that only records that become readable from now on are read.
     record Latest() implements StartPosition {}
 
     /// An explicit offset.
@@ -22,8 +23,8 @@ public sealed interface StartPosition {
     /// @param offset the first offset to read, inclusive
     record AtOffset(long offset) implements StartPosition {}
 
-    /// The first record whose timestamp is at or after the given time, or the high watermark if
-    /// there is none.
+    /// The first record whose timestamp is at or after the given time, or [Latest] if there is
+    /// none.
     ///
     /// @param timestampMs milliseconds since the Unix epoch
     record AtTimestamp(long timestampMs) implements StartPosition {}

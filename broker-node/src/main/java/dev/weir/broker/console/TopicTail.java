@@ -130,7 +130,11 @@ final class TopicTail implements AutoCloseable {
                 reader.assign(partition, StartPosition.LATEST);
             }
         }
-        reader.endOffsets(online).forEach((each, end) -> positions.put(each.partition(), end));
+        // The last stable offset, so that an open transaction appears when it commits.
+        online.forEach(
+                each ->
+                        positions.put(
+                                each.partition(), reader.offsetFor(each, StartPosition.LATEST)));
         positions.forEach(
                 (number, offset) ->
                         reader.assign(new TopicPartition(topic, number), StartPosition.at(offset)));

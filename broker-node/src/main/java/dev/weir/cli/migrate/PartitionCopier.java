@@ -122,7 +122,7 @@ final class PartitionCopier implements Runnable {
 
     private void initPosition(PartitionCopyProgress progress) {
         var partition = progress.partition;
-        long end = offsets.offsetFor(partition, StartPosition.LATEST);
+        long end = offsets.endOffset(partition);
         var sourceBounds = source.bounds(partition);
         if (end > sourceBounds.end()) {
             throw MigrationException.fatal(

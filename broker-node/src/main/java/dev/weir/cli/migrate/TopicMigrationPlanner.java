@@ -94,7 +94,7 @@ final class TopicMigrationPlanner {
         try (var reader = weir.reader(ReaderConfig.DEFAULT)) {
             for (int i = 0; i < partitions; i++) {
                 var partition = new TopicPartition(topic, i);
-                long end = reader.offsetFor(partition, StartPosition.LATEST);
+                long end = reader.endOffset(partition);
                 if (end > reader.offsetFor(partition, StartPosition.EARLIEST)) {
                     new PartitionVerifier(weir, source, partition).verifyLastRecord(end);
                 }

@@ -180,7 +180,12 @@ public final class MetadataReadService {
                 .filter(replica -> !replica.isUnopened())
                 .map(replica -> replica.status())
                 .filter(status -> status.leading())
-                .map(status -> new LogBounds(status.logStartOffset(), status.highWatermark()));
+                .map(
+                        status ->
+                                new LogBounds(
+                                        status.logStartOffset(),
+                                        status.highWatermark(),
+                                        status.lastStableOffset()));
     }
 
     /// Opens a watch, which the caller must close.

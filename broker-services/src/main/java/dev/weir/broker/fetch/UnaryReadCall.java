@@ -12,6 +12,7 @@ import dev.weir.broker.limits.OverloadErrors;
 import dev.weir.broker.routing.ReadStartPosition;
 import dev.weir.broker.routing.RouteTarget;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.mailbox.StreamTimer;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
 import dev.weir.replica.ListOffsetsOutcome;
@@ -33,6 +34,9 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
     private static final int MAX_RECORDS = 10_000;
     private static final int MAX_WAIT_MS = 30_000;
 
+    /// The maximum number of fetches in one call that return only markers and aborted batches.
+    private static final int MAX_SKIPPED_FETCHES = 16;
+
     private final FetchService service;
     private final RequestContext caller;
     private final ReadQuery query;
@@ -46,6 +50,9 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
     /// The number of times that the start offset may still be resolved again.
     private final AtomicInteger remainingStartLookups = new AtomicInteger(10);
 
+    private final AtomicInteger skippedFetches = new AtomicInteger();
+    private final long waitUntilMs;
+
     UnaryReadCall(
             FetchService service,
             RequestContext caller,
@@ -58,6 +65,7 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
         this.memory = memory;
         replica = service.replica(target);
         errors = target.errors();
+        waitUntilMs = StreamTimer.nowMs() + Math.min(query.maxWaitMs(), MAX_WAIT_MS);
         maxRecords =
                 query.maxRecords() == 0
                         ? DEFAULT_RECORDS
@@ -99,7 +107,7 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
                 new FetchParams(offset, maxBytes, errors.requestEpoch(), wait, query.isolation());
         var fetch = replica.fetch(params, outcome -> onOutcome(offset, outcome));
         if (wait) {
-            long waitMs = Math.min(query.maxWaitMs(), MAX_WAIT_MS);
+            long waitMs = Math.max(0, waitUntilMs - StreamTimer.nowMs());
             var timer = service.timers.schedule(waitMs, () -> onWaitExpired(fetch, offset));
             service.streams.add(this);
             var _ =
@@ -149,12 +157,25 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
         try {
             var records = new RecordDecoder(offset, maxRecords, maxBytes).decode(data, errors);
             service.resources.meters(caller).fetched(data.slice().sizeBytes());
-            result.complete(records);
+            if (shouldReadOn(offset, records)) {
+                memory.release();
+                fetch(records.nextOffset(), StreamTimer.nowMs() < waitUntilMs);
+            } else {
+                result.complete(records);
+            }
         } catch (RuntimeException | Error e) {
             reject(Failures.toError("the read", e));
         } finally {
             data.slice().release();
         }
+    }
+
+    /// Returns whether a fetch has only passed offsets without records, and a record may follow.
+    private boolean shouldReadOn(long offset, ReadQuery.Result read) {
+        return read.records().isEmpty()
+                && read.nextOffset() > offset
+                && !result.isDone()
+                && skippedFetches.incrementAndGet() < MAX_SKIPPED_FETCHES;
     }
 
     private void reject(ApiError error) {

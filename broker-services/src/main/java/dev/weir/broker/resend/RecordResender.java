@@ -29,7 +29,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/// Sends the records of a partition that match a filter to another topic. Thread-safe.
+/// Sends the records of a partition that match a filter to another topic. Records of aborted
+/// transactions are left out, and an open transaction is waited for. Thread-safe.
 ///
 /// The work is done in steps of bounded time and memory. A step returns after all its records are
 /// acknowledged or have failed, so its counts are exact, and a caller stops by not starting the
@@ -164,13 +165,23 @@ public final class RecordResender implements AutoCloseable {
                 }
                 if (canContinue() && nextOffset == request.fromOffset) {
                     failure =
-                            "no record could be read at offset %d within %d s"
-                                    .formatted(nextOffset, TIMEOUT.toSeconds());
+                            "no record could be read at offset %d within %d s%s"
+                                    .formatted(
+                                            nextOffset,
+                                            TIMEOUT.toSeconds(),
+                                            isBlocked(reader)
+                                                    ? ", because a transaction is open there"
+                                                    : "");
                 }
             } catch (ClientException | RecordFormatException e) {
                 failure = e.getMessage();
             }
             return awaitResult();
+        }
+
+        private boolean isBlocked(Reader reader) {
+            return reader.lastStableOffset(request.source).orElse(Long.MAX_VALUE) <= nextOffset
+                    && nextOffset < reader.highWatermark(request.source).orElse(0);
         }
 
         /// A topic's description has its cleanup policy also without `DESCRIBE_CONFIGS`.
@@ -208,7 +219,7 @@ public final class RecordResender implements AutoCloseable {
                     }
                 }
             }
-            // Skips offsets that have no records: control batches and gaps left by compaction.
+            // Skips offsets that have no records: markers, aborted records and compacted ones.
             advanceTo(reader.position(request.source).orElse(nextOffset));
         }
 

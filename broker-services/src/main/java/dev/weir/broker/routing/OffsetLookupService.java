@@ -103,7 +103,9 @@ public final class OffsetLookupService {
                             .thenApply(
                                     found ->
                                             new LogBounds(
-                                                    found.logStartOffset(), found.highWatermark()))
+                                                    found.logStartOffset(),
+                                                    found.highWatermark(),
+                                                    found.lastStableOffset()))
                             .thenAccept(bounds -> results.put(id, bounds)));
         }
         return CompletableFuture.allOf(lookups.toArray(CompletableFuture<?>[]::new))

@@ -107,7 +107,8 @@ public record LocalNodeReporter(
                                                             used.bytesPerSecond(),
                                                             used.lastWriteMs(),
                                                             status.logStartOffset(),
-                                                            status.highWatermark()));
+                                                            status.highWatermark(),
+                                                            status.lastStableOffset()));
                         });
     }
 

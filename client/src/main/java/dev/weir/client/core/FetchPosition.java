@@ -5,8 +5,8 @@ import dev.weir.record.RecordBatch;
 
 import java.util.OptionalLong;
 
-/// A reader's position in one partition: the next offset to deliver, and the highest leader epoch
-/// and high watermark seen.
+/// A reader's position in one partition: the next offset to deliver, and the highest leader epoch,
+/// high watermark and last stable offset seen.
 ///
 /// Invariant: these values never decrease, even across subscriptions. The position never passes a
 /// record that the application has not received, because offset commits are based on it.
@@ -14,9 +14,11 @@ public final class FetchPosition {
 
     /// The action to take for a received batch.
     public enum BatchAction {
-        /// Deliver the batch, which has records at or after the position.
+        /// Deliver the batch, which ends after the position.
         DELIVER,
-        /// Skip the batch, which is below the position or is a control batch.
+        /// Deliver only the offsets of the batch, which is a control batch.
+        DELIVER_OFFSETS,
+        /// Skip the batch, which is below the position.
         SKIP,
         /// The batch failed its CRC check.
         CORRUPT
@@ -29,6 +31,7 @@ public final class FetchPosition {
 
     private long position;
     private long highWatermark = UNKNOWN;
+    private long lastStableOffset = UNKNOWN;
     private int leaderEpoch;
 
     /// Creates a position whose start offset will be resolved by a node.
@@ -54,6 +57,18 @@ public final class FetchPosition {
     /// Returns the highest high watermark received (exclusive), or empty before the first response.
     public OptionalLong highWatermark() {
         return highWatermark == UNKNOWN ? OptionalLong.empty() : OptionalLong.of(highWatermark);
+    }
+
+    /// Returns the highest last stable offset received (exclusive), or empty before the first.
+    public OptionalLong lastStableOffset() {
+        return lastStableOffset == UNKNOWN
+                ? OptionalLong.empty()
+                : OptionalLong.of(lastStableOffset);
+    }
+
+    /// Applies the last stable offset of a fetch response.
+    public void onLastStableOffset(long offset) {
+        lastStableOffset = Math.max(lastStableOffset, offset);
     }
 
     /// Returns the highest known leader epoch, or [#NO_EPOCH].
@@ -89,11 +104,7 @@ public final class FetchPosition {
         if (batch.computeCrc() != batch.crc()) {
             return BatchAction.CORRUPT;
         }
-        if (batch.isControl()) {
-            position = batch.nextOffset();
-            return BatchAction.SKIP;
-        }
-        return BatchAction.DELIVER;
+        return batch.isControl() ? BatchAction.DELIVER_OFFSETS : BatchAction.DELIVER;
     }
 
     /// Advances the position after all records below `nextOffset` were delivered or skipped.

@@ -6,8 +6,10 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.group.GroupApiErrors;
 import dev.weir.broker.group.wire.GroupMembershipMessages;
+import dev.weir.broker.routing.wire.IsolationLevelProtos;
 import dev.weir.client.Assignor;
 import dev.weir.client.ConsumerConfig;
+import dev.weir.client.IsolationLevel;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 
@@ -45,6 +47,7 @@ record ConsumeOptions(ConsumerConfig config, int maxRecords, int maxDeliveries) 
                         .rack(requested.getRack())
                         .groupInstanceId(start.getInstanceId())
                         .clientId(start.getClientId())
+                        .isolationLevel(isolationLevel(start))
                         .reader(new ReaderConfig(CREDIT_BYTES, CREDIT_BYTES));
         if (start.getSkipCorrupt()) {
             config.skipCorrupt();
@@ -81,6 +84,11 @@ record ConsumeOptions(ConsumerConfig config, int maxRecords, int maxDeliveries) 
                                     "is not supported, because a group reads several partitions;"
                                             + " use earliest, latest or timestamp_ms"));
         };
+    }
+
+    private static IsolationLevel isolationLevel(ConsumeStart start) {
+        return IsolationLevel.valueOf(
+                IsolationLevelProtos.fromProto(start.getIsolationLevelValue()).name());
     }
 
     private static Assignor assignor(int number) {

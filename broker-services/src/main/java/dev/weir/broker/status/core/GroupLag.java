@@ -122,7 +122,9 @@ public record GroupLag(
             return new PartitionLag(id, owner, committed, OptionalLong.empty(), 0);
         }
         long next = firstUnread(offset.offset(), led);
-        long lag = new LogBounds(led.startOffset(), led.endOffset()).lag(offset.offset());
+        long lag =
+                new LogBounds(led.startOffset(), led.endOffset(), led.lastStableOffset())
+                        .lag(offset.offset());
         var time = lag == 0 ? null : firstUnreadTimestamps.get(new RecordPosition(id, next));
         long lagMs = time == null ? 0 : Math.max(1, nowMs - time);
         return new PartitionLag(id, owner, committed, OptionalLong.of(lag), lagMs);
@@ -148,7 +150,7 @@ public record GroupLag(
                 continue;
             }
             long next = firstUnread(entry.getValue().offset(), led);
-            if (next < led.endOffset()) {
+            if (next < led.lastStableOffset()) {
                 positions.add(new RecordPosition(id, next));
             }
         }

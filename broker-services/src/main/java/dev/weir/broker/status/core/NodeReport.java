@@ -65,13 +65,15 @@ public record NodeReport(
     /// @param lastWriteMs in epoch milliseconds; empty if there are no records
     /// @param startOffset the log start offset, inclusive
     /// @param endOffset the high watermark, exclusive
+    /// @param lastStableOffset the end of the offsets that count as lag, exclusive
     public record LedPartition(
             TopicIdPartition id,
             long sizeBytes,
             long bytesPerSecond,
             OptionalLong lastWriteMs,
             long startOffset,
-            long endOffset) {}
+            long endOffset,
+            long lastStableOffset) {}
 
     /// A consumer group as reported by its coordinator.
     ///

@@ -136,7 +136,8 @@ public final class NodeStatusCodec {
                             .setSizeBytes(led.sizeBytes())
                             .setBytesPerSecond(led.bytesPerSecond())
                             .setStartOffset(led.startOffset())
-                            .setEndOffset(led.endOffset());
+                            .setEndOffset(led.endOffset())
+                            .setLastStableOffset(led.lastStableOffset());
             led.lastWriteMs().ifPresent(partition::setLastWriteMs);
             message.addPartitions(partition);
         }
@@ -219,7 +220,10 @@ public final class NodeStatusCodec {
                         ? OptionalLong.of(message.getLastWriteMs())
                         : OptionalLong.empty(),
                 message.getStartOffset(),
-                message.getEndOffset());
+                message.getEndOffset(),
+                message.hasLastStableOffset()
+                        ? message.getLastStableOffset()
+                        : message.getEndOffset());
     }
 
     private static GroupReport group(CoordinatedGroup message) {

@@ -39,7 +39,7 @@ class GroupFindingsTest {
     }
 
     private void setBounds(String topic, int number, long logStart, long highWatermark) {
-        bounds.put(partition(topic, number), new LogBounds(logStart, highWatermark));
+        bounds.put(partition(topic, number), new LogBounds(logStart, highWatermark, highWatermark));
     }
 
     private List<Finding> findings() {

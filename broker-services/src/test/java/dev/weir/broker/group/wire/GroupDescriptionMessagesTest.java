@@ -27,7 +27,7 @@ class GroupDescriptionMessagesTest {
     @EnumSource
     void summaryAndDescriptionRoundTrip(GroupSummary.State state) {
         var summary = new GroupSummary("g", state, 2, true);
-        var description = description(state, new LogBounds(10, 50));
+        var description = description(state, new LogBounds(10, 50, 50));
 
         assertThat(GroupDescriptionMessages.fromMessage(GroupDescriptionMessages.listing(summary)))
                 .isEqualTo(summary);
@@ -39,7 +39,7 @@ class GroupDescriptionMessagesTest {
 
     @Test
     void lagIsAbsentWithoutACommittedOffset() {
-        var bounds = new LogBounds(10, 50);
+        var bounds = new LogBounds(10, 50, 50);
 
         var group =
                 GroupDescriptionMessages.toResponse(description(GroupSummary.State.STABLE, bounds));

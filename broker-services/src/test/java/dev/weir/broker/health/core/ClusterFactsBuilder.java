@@ -212,7 +212,9 @@ final class ClusterFactsBuilder {
                                                 node(each).contactAgeMs))
                         .toList();
         var view = new ControllerView(1, image.offset() + controllerAheadBy, voters);
-        var led = new LedPartition(PARTITION, 0, 0, OptionalLong.of(lastWriteMs), 0, END_OFFSET);
+        var led =
+                new LedPartition(
+                        PARTITION, 0, 0, OptionalLong.of(lastWriteMs), 0, END_OFFSET, END_OFFSET);
         var disk = new Directory("/data", 100_000_000_000L, node.freeBytes);
         return new NodeReport(
                 id,

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.client;
+
+/// Determines which records of transactions a reader or consumer gets, like Kafka's
+/// `isolation.level`. The levels do not differ in a partition without transactions.
+public enum IsolationLevel {
+    /// The default: no records of aborted transactions. Reading waits at the last stable offset,
+    /// which is the first offset of the oldest open transaction, until that transaction ends.
+    READ_COMMITTED,
+
+    /// All records below the high watermark, including those of open and aborted transactions.
+    READ_UNCOMMITTED;
+
+    dev.weir.api.v1.IsolationLevel toProto() {
+        return this == READ_COMMITTED
+                ? dev.weir.api.v1.IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED
+                : dev.weir.api.v1.IsolationLevel.ISOLATION_LEVEL_READ_UNCOMMITTED;
+    }
+}
