@@ -77,7 +77,7 @@ final class ConsumeCommand extends ClientCommand {
             names = "--until-end",
             description =
                     "Exit at the high watermark that each partition had when the command started."
-                        + " Waits for the transactions that are open below it.")
+                            + " Waits for the transactions that are open below it.")
     private boolean untilEnd;
 
     @Option(
@@ -85,7 +85,7 @@ final class ConsumeCommand extends ClientCommand {
             paramLabel = "LEVEL",
             description =
                     "read_committed (default) leaves out the records of aborted transactions and"
-                        + " waits for open ones. read_uncommitted writes all records.")
+                            + " waits for open ones. read_uncommitted writes all records.")
     private String isolationLevel = "read_committed";
 
     @Option(

@@ -127,6 +127,18 @@ public record ReplicaStateSnapshot(
         };
     }
 
+    /// Returns whether [#endOffset] is at or above every offset that clients know to be readable at
+    /// an isolation level. Until then, the replica must not report it as the latest offset.
+    public boolean isEndOffsetCurrent(IsolationLevel isolation) {
+        if (isolation == IsolationLevel.READ_UNCOMMITTED || lastStableOffset == highWatermark) {
+            return isHighWatermarkCurrent();
+        }
+        // An offline replica no longer learns how its open transactions end.
+        return isHighWatermarkCurrent()
+                && areTransactionsRecovered
+                && !(role instanceof ReplicaRole.Offline);
+    }
+
     /// Returns the current leader, for a NOT_LEADER error.
     public NotLeaderHint leaderHint() {
         return new NotLeaderHint(role.leaderId(), role.leaderEpoch());

@@ -326,7 +326,8 @@ final class PartitionReader {
             listener.onOutcome(endOfEpoch(epoch, state));
             return;
         }
-        if (!(query instanceof OffsetQuery.Earliest) && !state.isHighWatermarkCurrent()) {
+        if (!(query instanceof OffsetQuery.Earliest)
+                && !state.isEndOffsetCurrent(query.isolation())) {
             listener.onOutcome(
                     state.role() instanceof ReplicaRole.Offline offline
                             ? new ListOffsetsOutcome.LogDirOffline(offline.reason())
