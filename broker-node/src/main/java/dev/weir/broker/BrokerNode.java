@@ -462,7 +462,8 @@ public final class BrokerNode implements AutoCloseable {
                         data.partitions(),
                         ComponentConfigs.groups(config),
                         groupMemory,
-                        data.clock()::mayExpire);
+                        data.clock()::mayExpire,
+                        TransactionChannel.NONE);
         shutdown.add(Component.GROUPS, groups::close);
         var identity =
                 new ServerIdentity(

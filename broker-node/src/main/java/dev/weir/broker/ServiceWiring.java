@@ -35,6 +35,7 @@ import dev.weir.broker.grpc.admin.SecurityGrpcHandler;
 import dev.weir.broker.grpc.fetch.FetchGrpcHandler;
 import dev.weir.broker.grpc.group.ConsumeStreamFactory;
 import dev.weir.broker.grpc.group.GroupGrpcHandler;
+import dev.weir.broker.grpc.group.TransactionalOffsetGrpcHandler;
 import dev.weir.broker.grpc.produce.GrpcProduceDependencies;
 import dev.weir.broker.grpc.produce.ProduceGrpcHandler;
 import dev.weir.broker.grpc.produce.ProduceRequestDispatcher;
@@ -380,6 +381,8 @@ public final class ServiceWiring implements AutoCloseable {
         serveOnBothListeners(
                 new GroupGrpcHandler(groups, calls("group"), streams, consumeStreams)
                         .bindService());
+        internalServices.add(
+                new TransactionalOffsetGrpcHandler(groups.offsets(), calls("group")).bindService());
         return groups;
     }
 

@@ -121,7 +121,8 @@ final class GroupInvariantChecker {
                 onOffsetRemoved(new Key(group, partition), committedGroup);
                 committedGroup.offsets.remove(partition);
             }
-            case GroupStateRecord.InitialCountSaved _,
+            case GroupStateRecord.PendingOffsetSaved _,
+                    GroupStateRecord.InitialCountSaved _,
                     GroupStateRecord.InitialCountRemoved _,
                     GroupStateRecord.ClassicMemberSaved _,
                     GroupStateRecord.ClassicMemberRemoved _,

@@ -113,6 +113,9 @@ final class MemberRemovalChecker {
                     GroupEvent.DescribeGroup _,
                     GroupEvent.DeleteGroup _,
                     GroupEvent.OffsetFetch _,
+                    GroupEvent.StableOffsetFetch _,
+                    GroupEvent.TransactionalCommit _,
+                    GroupEvent.MessageReceived _,
                     GroupEvent.OffsetCommit _,
                     GroupEvent.Classic _ -> {}
         }

@@ -97,9 +97,7 @@ final class SimCoordinatorNode implements SimulationEngine.Process, CoordinatorE
                     new CoordinatorRuntime.Definition<>(
                             GroupCoordinator.OFFSETS_TOPIC,
                             new GroupStateRecordCodec(),
-                            _ ->
-                                    simulation.newShard(
-                                            SimGroupMetadata.groupsPartition(image).leaderEpoch()),
+                            (_, leaderEpoch) -> simulation.newShard(leaderEpoch),
                             (GroupEffect effect) -> {
                                 throw new InvariantViolation(
                                         "BROKEN", effect + " has no recipient");

@@ -286,7 +286,10 @@ final class SimGroupConsumer extends SimGroupClient {
                                         nowNs()));
             }
             case GroupEffect.StreamCommitResponse response -> onCommitResponse(response);
-            case GroupEffect.StreamEnded _, GroupEffect.MemberLeft _, GroupEffect.Response _ ->
+            case GroupEffect.StreamEnded _,
+                    GroupEffect.MemberLeft _,
+                    GroupEffect.Response _,
+                    GroupEffect.SendMessage _ ->
                     throw new IllegalStateException("unexpected effect for a member: " + effect);
         }
     }
@@ -332,7 +335,13 @@ final class SimGroupConsumer extends SimGroupClient {
             case REBALANCE_TIMED_OUT, MEMBER_MOVED -> new MembershipEndReason.Disconnected(0);
             case UNKNOWN_MEMBER, FENCED_EPOCH -> new MembershipEndReason.Removed(CAUSE);
             case INSTANCE_ID_IN_USE -> new MembershipEndReason.InstanceIdInUse(CAUSE);
-            case GROUP_FULL, COORDINATOR_FULL, GROUP_NOT_EMPTY, WRONG_GROUP_TYPE, UNKNOWN_GROUP ->
+            case GROUP_FULL,
+                    COORDINATOR_FULL,
+                    GROUP_NOT_EMPTY,
+                    WRONG_GROUP_TYPE,
+                    UNKNOWN_GROUP,
+                    NOT_OWNER,
+                    OFFSETS_PENDING ->
                     new MembershipEndReason.Rejected(CAUSE);
         };
     }

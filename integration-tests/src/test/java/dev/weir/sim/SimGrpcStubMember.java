@@ -126,7 +126,10 @@ final class SimGrpcStubMember extends SimGroupClient {
                     offsets.values().forEach(simulation.checker()::onCommitAcknowledged);
                 }
             }
-            case GroupEffect.StreamEnded _, GroupEffect.MemberLeft _, GroupEffect.Response _ ->
+            case GroupEffect.StreamEnded _,
+                    GroupEffect.MemberLeft _,
+                    GroupEffect.Response _,
+                    GroupEffect.SendMessage _ ->
                     throw new IllegalStateException("unexpected effect for a member: " + effect);
         }
     }
@@ -179,6 +182,8 @@ final class SimGrpcStubMember extends SimGroupClient {
                     GROUP_NOT_EMPTY,
                     WRONG_GROUP_TYPE,
                     UNKNOWN_GROUP,
+                    NOT_OWNER,
+                    OFFSETS_PENDING,
                     FENCED_EPOCH -> {
                 simulation.counters().rejectedMembers++;
                 exit();

@@ -41,6 +41,7 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
+import dev.weir.replica.TransactionChannel;
 
 import io.grpc.BindableService;
 import io.grpc.Channel;
@@ -173,7 +174,8 @@ class ForwardedJoinTest {
                         partitions,
                         new GroupCoordinatorSettings(1, 1, 1, 1),
                         new GroupMemoryBudget(1 << 20),
-                        () -> true);
+                        () -> true,
+                        TransactionChannel.NONE);
         var access = new AccessControl((_, action) -> !action.resource().equals(denied));
         Map<Integer, Channel> channels = Map.of(1, toOne.channel, 2, toTwo.channel);
         var leaders =

@@ -38,6 +38,7 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
+import dev.weir.replica.TransactionChannel;
 
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
@@ -109,7 +110,8 @@ class UnreachableLeaderTest {
                                 new EmptyPartitionRegistry(),
                                 new GroupCoordinatorSettings(1, 1, 1, 1),
                                 new GroupMemoryBudget(1 << 20),
-                                () -> true)) {
+                                () -> true,
+                                TransactionChannel.NONE)) {
             var server =
                     InProcessServerBuilder.forName(name)
                             .intercept(new CallerInterceptor(state, Authenticator.NONE, false))

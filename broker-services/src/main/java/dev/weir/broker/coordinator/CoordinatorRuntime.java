@@ -19,7 +19,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.IntFunction;
 
 /// Runs a [CoordinatorShard] for each partition of a [CoordinatorTopic] that this node leads. A
 /// shard receives events only after the whole log has been replayed, and its effects are delivered
@@ -37,15 +36,25 @@ public final class CoordinatorRuntime<
     /// The longest pause between two checks for timeouts. A known deadline shortens it.
     private static final long TICK_MS = 100;
 
+    /// Creates the shards of a coordinator.
+    @FunctionalInterface
+    public interface ShardFactory<S> {
+
+        /// Creates an empty shard. A shard that fails is replaced within its leader epoch.
+        ///
+        /// @param leaderEpoch the epoch in which this node leads `partition`; the metadata image
+        ///   may already have a later one
+        S create(TopicIdPartition partition, int leaderEpoch);
+    }
+
     /// The parts that differ between coordinators.
     ///
-    /// @param newShard creates an empty shard for a partition index
     /// @param sender receives the effects that are not for a stream or call; must not block
     /// @param sweepIntervalMs the interval at which shards tick even without a deadline
     public record Definition<S, F, R>(
             CoordinatorTopic topic,
             CoordinatorRecordCodec<R> codec,
-            IntFunction<S> newShard,
+            ShardFactory<S> shards,
             Consumer<F> sender,
             long sweepIntervalMs) {}
 

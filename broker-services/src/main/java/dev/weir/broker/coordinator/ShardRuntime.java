@@ -66,7 +66,7 @@ final class ShardRuntime<
         this.leaderEpoch = leaderEpoch;
         this.requestTick = requestTick;
         this.sender = definition.sender();
-        this.shard = definition.newShard().apply(id.partition());
+        this.shard = definition.shards().create(id, leaderEpoch);
         this.startedAtMs = environment.now().nowMs();
         this.log =
                 new CoordinatorLog<>(partition, leaderEpoch, definition.codec(), environment, this);

@@ -263,39 +263,45 @@ public enum ErrorReason {
             Retry.NO,
             "A newer epoch of this producer ID has been assigned or has written records.",
             "Stop producing. Another instance has taken over this producer ID or transactional"
-                + " ID."),
+                    + " ID."),
     TRANSACTION_ABORTED(
             Retry.NO,
             "The transaction was aborted because it timed out, its stream broke, or an operator"
-                + " aborted it. Readers of committed records see none of its records.",
+                    + " aborted it. Readers of committed records see none of its records.",
             "Abort the transaction, and repeat its work in a new one."),
     UNKNOWN_TRANSACTIONAL_ID(
             Retry.NO,
             "The transactional ID was never initialized, has expired, or does not own the producer"
-                + " ID in the request.",
+                    + " ID in the request.",
             "Initialize the transactional ID again. `weir transaction list` shows the known IDs."),
     CONCURRENT_TRANSACTIONS(
             Retry.YES,
             "The producer's previous transaction has not ended yet, or the transaction coordinator"
-                + " has not confirmed the current one in time. The request had no effect.",
+                    + " has not confirmed the current one in time. The request had no effect.",
             "Retry after the delay in `RetryInfo`."),
+    UNSTABLE_OFFSET_COMMIT(
+            Retry.YES,
+            "An open transaction has a pending offset for one of the group's partitions, so the"
+                    + " committed offset may still change. The request had no effect.",
+            "Retry after the delay in `RetryInfo`. `weir explain group` shows the transaction's"
+                    + " producer."),
     INVALID_TRANSACTION_STATE(
             Retry.NO,
             "The request contradicts the state of the transaction. For example, it aborts a"
-                + " transaction that has been committed.",
+                    + " transaction that has been committed.",
             "Correct the order of the application's calls."),
     INVALID_TRANSACTION_TIMEOUT(
             Retry.NO,
             "The transaction timeout is not positive, or is greater than the node's"
-                + " `transaction.max.timeout.ms`.",
+                    + " `transaction.max.timeout.ms`.",
             "Use a timeout of at most `limit` milliseconds."),
     NOT_COORDINATOR(
             Retry.YES,
             "The coordinator of the group or transactional ID is unavailable: a new coordinator is"
-                + " loading its state, or its partition of `__consumer_offsets` or"
-                + " `__transaction_state` has no leader.",
+                    + " loading its state, or its partition of `__consumer_offsets` or"
+                    + " `__transaction_state` has no leader.",
             "Retry the call, or reopen the stream. A group member keeps its member ID, and can keep"
-                + " consuming in the meantime."),
+                    + " consuming in the meantime."),
     UNKNOWN_GROUP(
             Retry.NO,
             "The group does not exist: it has no members and no committed offsets.",

@@ -8,6 +8,7 @@ import dev.weir.broker.error.MessageSanitizer;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupError;
 import dev.weir.metadata.common.GroupIdValidator;
+import dev.weir.replica.core.TransactionRejection;
 
 /// Validates the fields of consumer group requests and builds the API errors for group operations.
 public final class GroupApiErrors {
@@ -119,12 +120,73 @@ public final class GroupApiErrors {
                     ApiError.of(
                             ErrorReason.GROUP_NOT_EMPTY,
                             name + " has members that are using its offsets; stop them first");
+            case NOT_OWNER -> notOwner(group);
+            case OFFSETS_PENDING ->
+                    ApiError.of(
+                            ErrorReason.UNSTABLE_OFFSET_COMMIT,
+                            name + " has offsets in an open transaction; retry when it has ended");
             case WRONG_GROUP_TYPE ->
                     ApiError.of(
                             ErrorReason.GROUP_NOT_EMPTY,
                             name
                                     + " has members that use Kafka's classic group protocol; stop"
                                     + " them first, or choose another group");
+        };
+    }
+
+    /// Checks that a commit names a transactional id .
+    ///
+    /// @throws ApiException `UNKNOWN_TRANSACTIONAL_ID` if not
+    static void requireTransaction(TransactionalOffsetCommit commit) {
+        if (commit.transactionalId().isEmpty()) {
+            throw new ApiException(of(TransactionRejection.UNKNOWN_PRODUCER, commit));
+        }
+    }
+
+    /// Converts the reason why the group coordinator did not admit a transaction's offsets.
+    static ApiError of(TransactionRejection reason, TransactionalOffsetCommit commit) {
+        var id = "transactional id " + MessageSanitizer.quote(commit.transactionalId());
+        var producer = commit.producer();
+        return switch (reason) {
+            case PENDING ->
+                    ApiError.of(
+                            ErrorReason.CONCURRENT_TRANSACTIONS,
+                            "the coordinator of "
+                                    + id
+                                    + " has not confirmed the transaction in time; retry");
+            case EPOCH_ENDED ->
+                    ApiError.of(
+                            ErrorReason.PRODUCER_FENCED,
+                            "epoch "
+                                    + producer.epoch()
+                                    + " of "
+                                    + id
+                                    + " has ended: the transaction was aborted, or another instance"
+                                    + " has taken over the id");
+            case NOT_OPEN ->
+                    ApiError.of(
+                            ErrorReason.INVALID_TRANSACTION_STATE,
+                            id
+                                    + " has no open transaction that includes group "
+                                    + MessageSanitizer.quote(commit.group())
+                                    + "; send AddOffsetsToTxn first");
+            case UNKNOWN_PRODUCER ->
+                    ApiError.of(
+                            ErrorReason.UNKNOWN_TRANSACTIONAL_ID,
+                            id
+                                    + " does not own producer "
+                                    + producer.producerId()
+                                    + " with epoch "
+                                    + producer.epoch()
+                                    + "; initialize it again");
+            case OVERLOADED ->
+                    ApiError.of(
+                            ErrorReason.NODE_OVERLOADED,
+                            "the coordinator of group "
+                                    + MessageSanitizer.quote(commit.group())
+                                    + " or of "
+                                    + id
+                                    + " has too many open transactions; retry");
         };
     }
 

@@ -17,6 +17,8 @@ import dev.weir.broker.group.wire.GroupStateRecordCodec;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.watch.ImageSubscription;
+import dev.weir.replica.TransactionChannel;
+import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.storage.PartitionRegistry;
 
 import java.util.List;
@@ -55,20 +57,24 @@ public final class GroupCoordinator implements AutoCloseable {
     /// @param partitions this node's replicas
     /// @param memory the memory budget shared by the groups of all partitions
     /// @param mayExpire whether this node's wall clock is reliable enough to expire offsets
+    /// @param transactions carries the messages to transaction coordinators
     public GroupCoordinator(
             int nodeId,
             MetadataSource metadata,
             PartitionRegistry partitions,
             GroupCoordinatorSettings settings,
             GroupMemoryBudget memory,
-            BooleanSupplier mayExpire) {
+            BooleanSupplier mayExpire,
+            TransactionChannel transactions) {
         environment = new NodeCoordinatorEnvironment("groups", metadata, partitions, mayExpire);
         var definition =
                 new CoordinatorRuntime.Definition<>(
                         OFFSETS_TOPIC,
                         new GroupStateRecordCodec(),
-                        _ -> new GroupCoordinatorShard(settings, memory),
-                        (GroupEffect _) -> {},
+                        (partition, epoch) ->
+                                new GroupCoordinatorShard(settings, memory, partition, epoch),
+                        (GroupEffect effect) ->
+                                transactions.send(((GroupEffect.SendMessage) effect).message()),
                         EXPIRY_CHECK_INTERVAL_MS);
         runtime = new CoordinatorRuntime<>(nodeId, definition, environment);
         subscription = metadata.subscribe(runtime);
@@ -94,6 +100,22 @@ public final class GroupCoordinator implements AutoCloseable {
                 callId,
                 new Input(group, event),
                 listener);
+    }
+
+    /// Passes a transaction coordinator's message to the shard of its participant, a partition of
+    /// [#OFFSETS_TOPIC]. It is dropped unless this node has loaded that shard.
+    public void onTransactionMessage(TransactionMessage.ToParticipant message) {
+        runtime.submit(
+                _ -> message.participant(),
+                GroupEffect.NO_CALL,
+                Input.of(message),
+                new CoordinatorListener<>() {
+                    @Override
+                    public void onEffect(GroupEffect effect) {}
+
+                    @Override
+                    public void onNotCoordinator() {}
+                });
     }
 
     /// Returns snapshots of all groups that this node coordinates, or empty while some of them are

@@ -23,11 +23,14 @@ import dev.weir.broker.security.RequestedPartition;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.image.TopicImage;
 
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
@@ -43,12 +46,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import java.util.function.LongFunction;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /// Reads, commits and deletes the offsets of consumer groups, for all protocols. As in Kafka,
 /// reading an offset requires DESCRIBE on its topic, and changing one requires READ.
 ///
-/// [#alter] can be used on any node. For the other requests, and for threading and errors, see
-/// [GroupService].
+/// [#alter], [#fetchStable] and [#commitInTransaction] can be used on any node. For the other
+/// requests, and for threading and errors, see [GroupService].
 public final class GroupOffsetService {
     private final GroupRouter router;
     private final RemoteGroupClient remote;
@@ -72,7 +77,12 @@ public final class GroupOffsetService {
     /// A group's committed offsets in one topic.
     public sealed interface TopicOffsets {
         /// @param offsets contains only partitions of `topic`
-        record Found(ResolvedTopic topic, SortedMap<TopicIdPartition, CommittedOffset> offsets)
+        /// @param unstable the partitions of `topic` whose offset an open transaction may still
+        ///   change; empty unless the request requires stable offsets
+        record Found(
+                ResolvedTopic topic,
+                SortedMap<TopicIdPartition, CommittedOffset> offsets,
+                SortedSet<TopicIdPartition> unstable)
                 implements TopicOffsets {}
 
         /// The topic is unknown, or the caller may not describe it; see
@@ -80,20 +90,136 @@ public final class GroupOffsetService {
         record Failed(ErrorReason reason) implements TopicOffsets {}
     }
 
+    /// The partitions of one topic whose offsets are requested.
+    public record TopicPartitions(RequestedTopic topic, List<Integer> partitions) {}
+
+    /// A committed offset and the name of its topic.
+    public record FetchedOffset(
+            String topic, TopicIdPartition partition, long offset, String metadata) {}
+
     /// Returns a group's committed offsets. A group that does not exist has none.
     ///
     /// @param topics null for all topics that have offsets and that the caller may describe
+    /// @param requiresStable whether to wait briefly for the transactions that have an offset for a
+    ///   requested partition, and to report the partitions that still have one (KIP-447)
     /// @return one result for each of `topics`, in order
     public CompletableFuture<List<TopicOffsets>> fetch(
-            String group, @Nullable List<RequestedTopic> topics, RequestContext caller) {
+            String group,
+            @Nullable List<TopicPartitions> topics,
+            boolean requiresStable,
+            RequestContext caller) {
+        LongFunction<GroupEvent> event =
+                id ->
+                        requiresStable
+                                ? new GroupEvent.StableOffsetFetch(id, requested(topics, caller))
+                                : new GroupEvent.OffsetFetch(id);
         return router.authorize(caller, Operation.DESCRIBE, group)
-                .thenCompose(_ -> router.submit(group, GroupEvent.OffsetFetch::new))
+                .thenCompose(_ -> router.submit(group, event))
                 .thenApply(
-                        effect ->
-                                select(
-                                        ((GroupEffect.OffsetFetchResponse) effect).offsets(),
-                                        topics,
-                                        caller));
+                        effect -> {
+                            var response = (GroupEffect.OffsetFetchResponse) effect;
+                            var unstable =
+                                    requiresStable
+                                            ? response.pending()
+                                            : Collections.<TopicIdPartition>emptySortedSet();
+                            return select(response.offsets(), unstable, topics, caller);
+                        });
+    }
+
+    /// Returns a test for the requested partitions that the caller may describe.
+    private Predicate<TopicIdPartition> requested(
+            @Nullable List<TopicPartitions> topics, RequestContext caller) {
+        if (topics == null) {
+            return partition ->
+                    findTopic(new RequestedTopic.ById(partition.topicId()), caller).isPresent();
+        }
+        var byTopic = new HashMap<UUID, BitSet>();
+        for (var each : topics) {
+            findTopic(each.topic, caller)
+                    .ifPresent(
+                            topic ->
+                                    each.partitions.stream()
+                                            .filter(
+                                                    number ->
+                                                            number >= 0
+                                                                    && number
+                                                                            < topic.partitions()
+                                                                                    .size())
+                                            .forEach(
+                                                    byTopic.computeIfAbsent(
+                                                                    topic.topicId(),
+                                                                    _ -> new BitSet())
+                                                            ::set));
+        }
+        return partition -> {
+            var numbers = byTopic.get(partition.topicId());
+            return numbers != null && numbers.get(partition.partition());
+        };
+    }
+
+    private Optional<TopicImage> findTopic(RequestedTopic key, RequestContext caller) {
+        return router.access()
+                .findTopic(router.metadata().image(), key, caller, Operation.DESCRIBE);
+    }
+
+    /// Returns committed offsets that no open transaction can change. They include those of every
+    /// transaction that was committed before this call. Negative offsets are omitted.
+    ///
+    /// @param requested empty for all partitions of the topics that the caller may describe
+    /// @return fails with `UNSTABLE_OFFSET_COMMIT` if a transaction with an offset for one of the
+    ///   partitions stays open for more than about a second
+    public CompletableFuture<List<FetchedOffset>> fetchStable(
+            String group, List<RequestedPartition> requested, RequestContext caller) {
+        return router.authorize(caller, Operation.DESCRIBE, group)
+                .thenCompose(
+                        _ -> {
+                            var ids = new TreeSet<TopicIdPartition>();
+                            for (var each : requested) {
+                                ids.add(
+                                        resolve(each.topic(), caller, Operation.DESCRIBE)
+                                                .partition(each.number()));
+                            }
+                            var request =
+                                    LeaderRequest.of(
+                                            () -> fetchStableLocal(group, ids, caller),
+                                            (nodeId, context) ->
+                                                    remote.fetchOffsets(
+                                                            nodeId, context, group, ids));
+                            return router.call(caller, router.target(group), Retry.ALWAYS, request);
+                        });
+    }
+
+    private CompletableFuture<List<FetchedOffset>> fetchStableLocal(
+            String group, Set<TopicIdPartition> ids, RequestContext caller) {
+        Predicate<TopicIdPartition> isRequested =
+                ids.isEmpty() ? requested(null, caller) : ids::contains;
+        return router.submit(group, callId -> new GroupEvent.StableOffsetFetch(callId, isRequested))
+                .thenApply(
+                        effect -> {
+                            var response = (GroupEffect.OffsetFetchResponse) effect;
+                            if (response.pending().stream().anyMatch(isRequested)) {
+                                throw new ApiException(
+                                        GroupApiErrors.of(GroupError.OFFSETS_PENDING, group));
+                            }
+                            return fetched(response.offsets(), isRequested);
+                        });
+    }
+
+    private List<FetchedOffset> fetched(
+            Map<TopicIdPartition, CommittedOffset> offsets,
+            Predicate<TopicIdPartition> isRequested) {
+        var topics = router.metadata().image().topics();
+        var fetched = new ArrayList<FetchedOffset>();
+        offsets.forEach(
+                (id, each) -> {
+                    var topic = topics.topic(id.topicId());
+                    if (topic.isPresent() && each.isPosition() && isRequested.test(id)) {
+                        fetched.add(
+                                new FetchedOffset(
+                                        topic.get().name(), id, each.offset(), each.metadata()));
+                    }
+                });
+        return fetched;
     }
 
     /// Checks the id and epoch with which a consumer protocol member fetches offsets (KIP-848).
@@ -125,35 +251,33 @@ public final class GroupOffsetService {
 
     private List<TopicOffsets> select(
             SortedMap<TopicIdPartition, CommittedOffset> all,
-            @Nullable List<RequestedTopic> topics,
+            SortedSet<TopicIdPartition> unstable,
+            @Nullable List<TopicPartitions> topics,
             RequestContext caller) {
         if (topics != null) {
-            return topics.stream().map(key -> ofTopic(all, key, caller)).toList();
+            return topics.stream().map(each -> ofTopic(all, unstable, each.topic, caller)).toList();
         }
-        var image = router.metadata().image();
-        return all.keySet().stream()
+        return Stream.concat(all.keySet().stream(), unstable.stream())
                 .map(TopicIdPartition::topicId)
                 .distinct()
                 .map(RequestedTopic.ById::new)
-                .filter(
-                        key ->
-                                router.access()
-                                        .findTopic(image, key, caller, Operation.DESCRIBE)
-                                        .isPresent())
-                .map(key -> ofTopic(all, key, caller))
+                .filter(key -> findTopic(key, caller).isPresent())
+                .map(key -> ofTopic(all, unstable, key, caller))
                 .filter(TopicOffsets.Found.class::isInstance)
                 .toList();
     }
 
     private TopicOffsets ofTopic(
             SortedMap<TopicIdPartition, CommittedOffset> all,
+            SortedSet<TopicIdPartition> unstable,
             RequestedTopic key,
             RequestContext caller) {
         try {
             var topic = resolve(key, caller, Operation.DESCRIBE);
+            var first = new TopicIdPartition(topic.topicId(), 0);
             var end = new TopicIdPartition(topic.topicId(), Integer.MAX_VALUE);
             return new TopicOffsets.Found(
-                    topic, all.subMap(new TopicIdPartition(topic.topicId(), 0), end));
+                    topic, all.subMap(first, end), unstable.subSet(first, end));
         } catch (ApiException e) {
             return new TopicOffsets.Failed(e.error().reason());
         }
@@ -206,6 +330,99 @@ public final class GroupOffsetService {
                 : TopicErrors.unknown(partition.topicId());
     }
 
+    /// Adds offsets to a transaction, all or none. They are pending until it ends, and become the
+    /// committed offsets if it commits. Requires WRITE on the transactional id, and READ on the
+    /// group and the topics. The request is idempotent, and follows a change of the coordinator.
+    ///
+    /// The caller must await the result before it commits the transaction or sends another offset
+    /// for the same partition, and must abort after an error that is not retriable.
+    ///
+    /// @return fails with `UNKNOWN_MEMBER` or `FENCED_MEMBER_EPOCH` if the member does not own a
+    ///   partition, with `PRODUCER_FENCED` if the transaction has ended, and with the retriable
+    ///   `CONCURRENT_TRANSACTIONS` or `UNSTABLE_OFFSET_COMMIT` if it has waited for another one
+    public CompletableFuture<?> commitInTransaction(
+            TransactionalOffsetCommit commit, RequestContext caller) {
+        return authorize(commit, caller)
+                .thenCompose(
+                        _ -> {
+                            var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
+                            for (var each : commit.offsets()) {
+                                offsets.put(partition(each.partition, caller), each.offset);
+                                GroupApiErrors.requireOffset(each.offset);
+                            }
+                            // Nobody needs the offsets of a topic that is deleted meanwhile.
+                            var request =
+                                    LeaderRequest.of(
+                                            () -> addPending(commit, offsets).thenAccept(_ -> {}),
+                                            (nodeId, context) ->
+                                                    remote.commitInTransaction(
+                                                            nodeId, context, commit, offsets));
+                            return router.call(
+                                    caller, router.target(commit.group()), Retry.ALWAYS, request);
+                        });
+    }
+
+    /// Like [#commitInTransaction], for a group of this node, and with a separate result for each
+    /// partition that is unknown, denied or invalid.
+    ///
+    /// @return the errors of those partitions; the other offsets are pending
+    public CompletableFuture<Map<RequestedPartition, ApiError>> commitEachInTransaction(
+            TransactionalOffsetCommit commit, RequestContext caller) {
+        var batch = new Batch(caller);
+        return authorize(commit, caller)
+                .thenCompose(
+                        _ -> {
+                            var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
+                            for (var each : commit.offsets()) {
+                                batch.add(each.partition, each.offset.metadata())
+                                        .ifPresent(id -> offsets.put(id, each.offset));
+                            }
+                            return offsets.isEmpty()
+                                    ? CompletableFuture.completedFuture(Set.<TopicIdPartition>of())
+                                    : addPending(commit, offsets);
+                        })
+                .thenApply(
+                        deleted ->
+                                batch.reject(
+                                        deleted, (key, id) -> rejection(commit.group(), key, id)));
+    }
+
+    private CompletableFuture<Void> authorize(
+            TransactionalOffsetCommit commit, RequestContext caller) {
+        return CompletableFuture.runAsync(
+                        () -> {
+                            router.access()
+                                    .requireTransactionalId(
+                                            caller, Operation.WRITE, commit.transactionalId());
+                            GroupApiErrors.requireTransaction(commit);
+                        },
+                        Runnable::run)
+                .thenCompose(_ -> router.authorize(caller, Operation.READ, commit.group()));
+    }
+
+    /// @return the partitions that were omitted because their topic is deleted
+    private CompletableFuture<Set<TopicIdPartition>> addPending(
+            TransactionalOffsetCommit commit,
+            SortedMap<TopicIdPartition, CommittedOffset> offsets) {
+        LongFunction<GroupEvent> event =
+                id ->
+                        new GroupEvent.TransactionalCommit(
+                                id,
+                                commit.transactionalId(),
+                                commit.producer(),
+                                commit.member(),
+                                offsets);
+        return router.submit(commit.group(), event)
+                .thenApply(
+                        effect -> {
+                            if (effect instanceof GroupEffect.TransactionRejected(_, var reason)) {
+                                throw new ApiException(GroupApiErrors.of(reason, commit));
+                            }
+                            return Set.copyOf(
+                                    ((GroupEffect.OffsetCommitResponse) effect).rejected());
+                        });
+    }
+
     /// Atomically sets and deletes committed offsets of partitions that no member owns. The group
     /// need not exist yet. The request is idempotent, so it is retried after any failure. As in
     /// Kafka, setting offsets requires `READ` on the group, and deleting them `DELETE`.
@@ -252,7 +469,8 @@ public final class GroupOffsetService {
     /// Deletes the committed offsets of topics that no member subscribes to (KIP-496).
     ///
     /// @return the error of each rejected partition, which is `GROUP_NOT_EMPTY` for a subscribed
-    ///   topic. Fails with `GROUP_NOT_EMPTY` if the group has members that are not consumers
+    ///   topic and for one with a pending offset. Fails with `GROUP_NOT_EMPTY` if the group has
+    ///   members that are not consumers
     public CompletableFuture<Map<RequestedPartition, ApiError>> delete(
             String group, List<RequestedPartition> requested, RequestContext caller) {
         var batch = new Batch(caller);
@@ -290,7 +508,10 @@ public final class GroupOffsetService {
                             .exceptionallyCompose(
                                     failure -> {
                                         if (Failures.unwrap(failure) instanceof ApiException e
-                                                && e.error().equals(inUse)) {
+                                                && (e.error().equals(inUse)
+                                                        || e.error().reason()
+                                                                == ErrorReason
+                                                                        .UNSTABLE_OFFSET_COMMIT)) {
                                             kept.addAll(partitions);
                                             return CompletableFuture.completedFuture(null);
                                         }

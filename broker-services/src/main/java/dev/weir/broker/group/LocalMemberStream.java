@@ -145,7 +145,7 @@ final class LocalMemberStream implements MemberStream, CoordinatorListener<Group
             case GroupEffect.StreamEnded(_, var reason) ->
                     listener.onEnded(Optional.of(GroupApiErrors.of(reason, group)));
             case GroupEffect.MemberLeft _ -> listener.onEnded(Optional.empty());
-            case GroupEffect.Response _ ->
+            case GroupEffect.Response _, GroupEffect.SendMessage _ ->
                     throw new IllegalStateException(
                             "unexpected effect for a member stream: " + effect);
         }

@@ -67,6 +67,7 @@ public final class StatusCodes {
                     HIGH_WATERMARK_NOT_READY,
                     NOT_COORDINATOR,
                     CONCURRENT_TRANSACTIONS,
+                    UNSTABLE_OFFSET_COMMIT,
                     NO_CONTROLLER,
                     NODE_NOT_READY,
                     NODE_STOPPING ->

@@ -3,6 +3,7 @@ package dev.weir.broker.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
@@ -357,7 +358,7 @@ class CoordinatorRuntimeTest {
         assertThat(shards.getFirst().closeCount()).isOne();
     }
 
-    private CounterShard newShard(int partition) {
+    private CounterShard newShard(TopicIdPartition partition, int leaderEpoch) {
         shards.add(new CounterShard(resetAfterMs));
         return shards.getLast();
     }

@@ -9,6 +9,8 @@ import dev.weir.api.v1.DeleteGroupRequest;
 import dev.weir.api.v1.DeleteGroupResponse;
 import dev.weir.api.v1.DescribeGroupRequest;
 import dev.weir.api.v1.DescribeGroupResponse;
+import dev.weir.api.v1.FetchOffsetsRequest;
+import dev.weir.api.v1.FetchOffsetsResponse;
 import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.api.v1.JoinRequest;
 import dev.weir.api.v1.JoinResponse;
@@ -19,6 +21,7 @@ import dev.weir.broker.group.GroupService;
 import dev.weir.broker.group.core.GroupSummary;
 import dev.weir.broker.group.wire.GroupDescriptionMessages;
 import dev.weir.broker.group.wire.GroupMembershipMessages;
+import dev.weir.broker.group.wire.GroupOffsetMessages;
 import dev.weir.broker.grpc.CallerInterceptor;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.limits.OpenStreamRegistry;
@@ -83,6 +86,21 @@ public final class GroupGrpcHandler extends GroupServiceGrpc.GroupServiceImplBas
         return groups.offsets()
                 .alter(request.getGroup(), offsets, removed, caller)
                 .thenApply(_ -> CommitOffsetsResponse.getDefaultInstance());
+    }
+
+    @Override
+    public void fetchOffsets(
+            FetchOffsetsRequest request, StreamObserver<FetchOffsetsResponse> responseObserver) {
+        unary.execute(
+                responseObserver,
+                caller -> {
+                    var partitions =
+                            request.getPartitionsList().stream()
+                                    .map(GroupGrpcHandler::partition)
+                                    .toList();
+                    return groups.offsets().fetchStable(request.getGroup(), partitions, caller);
+                },
+                GroupOffsetMessages::toResponse);
     }
 
     private static RequestedPartition partition(PartitionRef ref) {

@@ -41,6 +41,8 @@ import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 import java.util.ArrayList;
@@ -73,6 +75,10 @@ public record GatewayApis(GatewayService service, KafkaHandlerRegistry handlers)
                 KafkaApi.OFFSET_COMMIT,
                 OffsetCommitRequestData::groupId,
                 OffsetCommitResponseData::new);
+        groupChange(
+                KafkaApi.TXN_OFFSET_COMMIT,
+                TxnOffsetCommitRequestData::groupId,
+                TxnOffsetCommitResponseData::new);
         groupChange(
                 KafkaApi.OFFSET_DELETE,
                 OffsetDeleteRequestData::groupId,

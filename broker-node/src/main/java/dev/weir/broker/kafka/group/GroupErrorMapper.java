@@ -54,6 +54,8 @@ final class GroupErrorMapper {
         return switch (reason) {
             case ACL_DENIED -> Errors.GROUP_AUTHORIZATION_FAILED;
             case INVALID_REQUEST -> Errors.INVALID_GROUP_ID;
+            // Only DeleteGroups fails for this reason, and Kafka's code is not valid there.
+            case UNSTABLE_OFFSET_COMMIT -> Errors.NON_EMPTY_GROUP;
             default -> KafkaErrors.of(reason);
         };
     }

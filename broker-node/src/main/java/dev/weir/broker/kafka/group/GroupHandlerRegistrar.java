@@ -19,6 +19,7 @@ import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 
 /// Registers the handlers for all of Kafka's consumer group APIs.
 public final class GroupHandlerRegistrar {
@@ -45,6 +46,10 @@ public final class GroupHandlerRegistrar {
                         KafkaApi.OFFSET_COMMIT,
                         OffsetCommitRequestData::new,
                         new OffsetCommitHandler(groups))
+                .register(
+                        KafkaApi.TXN_OFFSET_COMMIT,
+                        TxnOffsetCommitRequestData::new,
+                        new TxnOffsetCommitHandler(groups))
                 .register(
                         KafkaApi.OFFSET_FETCH,
                         OffsetFetchRequestData::new,

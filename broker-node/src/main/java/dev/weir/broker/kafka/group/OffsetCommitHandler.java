@@ -23,6 +23,7 @@ import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponsePartition;
 import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.OptionalInt;
@@ -44,8 +45,13 @@ record OffsetCommitHandler(GroupService groups)
         var offsets = new ArrayList<OffsetToSet>();
         for (var topic : request.topics()) {
             for (var partition : topic.partitions()) {
-                offsets.add(
-                        new OffsetToSet(key(topic, partition, isById), offset(partition, nowMs)));
+                var offset =
+                        offset(
+                                partition.committedOffset(),
+                                partition.committedLeaderEpoch(),
+                                partition.committedMetadata(),
+                                nowMs);
+                offsets.add(new OffsetToSet(key(topic, partition, isById), offset));
             }
         }
         var identity =
@@ -81,12 +87,11 @@ record OffsetCommitHandler(GroupService groups)
         return new RequestedPartition(key, partition.partitionIndex());
     }
 
-    private static CommittedOffset offset(OffsetCommitRequestPartition partition, long nowMs) {
-        int epoch = partition.committedLeaderEpoch();
+    static CommittedOffset offset(long offset, int epoch, @Nullable String metadata, long nowMs) {
         return new CommittedOffset(
-                partition.committedOffset(),
+                offset,
                 epoch < 0 ? OptionalInt.empty() : OptionalInt.of(epoch),
-                GroupMemberFields.orEmpty(partition.committedMetadata()),
+                GroupMemberFields.orEmpty(metadata),
                 nowMs);
     }
 
@@ -98,7 +103,10 @@ record OffsetCommitHandler(GroupService groups)
                 (topic, partition) -> {
                     var reason =
                             result.errors().get(key(topic, partition, version >= FIRST_WITH_IDS));
-                    var partitionError = reason == null ? Errors.NONE : code(reason, partition);
+                    var partitionError =
+                            reason == null
+                                    ? Errors.NONE
+                                    : code(reason, partition.committedMetadata());
                     // Kafka checks the partition, then the member, then the metadata.
                     boolean takesPrecedence =
                             partitionError != Errors.NONE
@@ -118,10 +126,10 @@ record OffsetCommitHandler(GroupService groups)
                 : GroupErrorMapper.of(reason);
     }
 
-    private static Errors code(ApiError reason, OffsetCommitRequestPartition partition) {
+    /// Maps the error of one partition, whose offset was to be committed with `metadata`.
+    static Errors code(ApiError reason, @Nullable String metadata) {
         boolean isMetadataTooLarge =
-                GroupMemberFields.orEmpty(partition.committedMetadata()).length()
-                        > GroupApiErrors.MAX_METADATA_LENGTH;
+                GroupMemberFields.orEmpty(metadata).length() > GroupApiErrors.MAX_METADATA_LENGTH;
         if (reason.reason() == ErrorReason.INVALID_REQUEST && isMetadataTooLarge) {
             return Errors.OFFSET_METADATA_TOO_LARGE;
         }

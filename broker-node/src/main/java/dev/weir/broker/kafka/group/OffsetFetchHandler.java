@@ -3,6 +3,7 @@ package dev.weir.broker.kafka.group;
 
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.group.GroupOffsetService.TopicOffsets;
+import dev.weir.broker.group.GroupOffsetService.TopicPartitions;
 import dev.weir.broker.group.GroupService;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupError;
@@ -28,9 +29,11 @@ import org.jspecify.annotations.Nullable;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /// Handles `OffsetFetch`: returns the committed offsets of one or more groups. An unknown group is
-/// not an error; it has no offsets.
+/// not an error; it has no offsets. With `require_stable`, a partition whose offset an open
+/// transaction may change gets `UNSTABLE_OFFSET_COMMIT`, which clients retry (KIP-447).
 record OffsetFetchHandler(GroupService groups) implements KafkaApiHandler<OffsetFetchRequestData> {
 
     private static final int FIRST_WITH_GROUP_ERROR = 2;
@@ -40,14 +43,15 @@ record OffsetFetchHandler(GroupService groups) implements KafkaApiHandler<Offset
     @Override
     public void handle(OffsetFetchRequestData request, KafkaCall call) {
         boolean isSingle = call.version() < FIRST_WITH_BATCHING;
-        boolean isById = call.version() >= FIRST_WITH_IDS;
         var requested = isSingle ? List.of(group(request)) : request.groups();
         MultiGroupRequests.respond(
                 call,
                 requested,
                 group ->
                         checkMember(group, call)
-                                .thenCompose(error -> fetch(group, error, isById, call)),
+                                .thenCompose(
+                                        error ->
+                                                fetch(group, error, request.requireStable(), call)),
                 OffsetFetchHandler::errorResult,
                 isSingle
                         ? found ->
@@ -81,21 +85,27 @@ record OffsetFetchHandler(GroupService groups) implements KafkaApiHandler<Offset
     }
 
     private CompletableFuture<OffsetFetchResponseGroup> fetch(
-            OffsetFetchRequestGroup requested, Errors memberError, boolean isById, KafkaCall call) {
+            OffsetFetchRequestGroup requested,
+            Errors memberError,
+            boolean requiresStable,
+            KafkaCall call) {
         if (memberError != Errors.NONE) {
             return CompletableFuture.completedFuture(errorResult(requested, memberError));
         }
+        boolean isById = call.version() >= FIRST_WITH_IDS;
         var topics = requested.topics();
         var keys = topics == null ? null : topics.stream().map(each -> key(each, isById)).toList();
         return groups.offsets()
-                .fetch(requested.groupId(), keys, call.caller())
+                .fetch(requested.groupId(), keys, requiresStable, call.caller())
                 .thenApply(results -> response(requested, results));
     }
 
-    private static RequestedTopic key(OffsetFetchRequestTopics topic, boolean isById) {
-        return isById
-                ? new RequestedTopic.ById(KafkaUuids.toJava(topic.topicId()))
-                : new RequestedTopic.ByName(topic.name());
+    private static TopicPartitions key(OffsetFetchRequestTopics topic, boolean isById) {
+        var key =
+                isById
+                        ? new RequestedTopic.ById(KafkaUuids.toJava(topic.topicId()))
+                        : new RequestedTopic.ByName(topic.name());
+        return new TopicPartitions(key, topic.partitionIndexes());
     }
 
     private static OffsetFetchResponseGroup errorResult(
@@ -135,9 +145,9 @@ record OffsetFetchHandler(GroupService groups) implements KafkaApiHandler<Offset
 
     private static OffsetFetchResponseTopics wholeTopic(TopicOffsets.Found found) {
         var result = new OffsetFetchResponseTopics().setName(found.topic().name());
-        found.offsets()
-                .forEach(
-                        (id, offset) -> result.partitions().add(partition(id.partition(), offset)));
+        Stream.concat(found.offsets().keySet().stream(), found.unstable().stream())
+                .distinct()
+                .forEach(id -> result.partitions().add(lookUp(id.partition(), found)));
         return result.setTopicId(KafkaUuids.toKafka(found.topic().topicId()));
     }
 
@@ -152,8 +162,12 @@ record OffsetFetchHandler(GroupService groups) implements KafkaApiHandler<Offset
 
     private static OffsetFetchResponsePartitions lookUp(int number, TopicOffsets offsets) {
         return switch (offsets) {
-            case TopicOffsets.Found(var topic, var committed) ->
-                    partition(number, committed.get(new TopicIdPartition(topic.topicId(), number)));
+            case TopicOffsets.Found(var topic, var committed, var unstable) -> {
+                var id = new TopicIdPartition(topic.topicId(), number);
+                yield unstable.contains(id)
+                        ? partition(number, null).setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code())
+                        : partition(number, committed.get(id));
+            }
             case TopicOffsets.Failed(var reason) ->
                     partition(number, null).setErrorCode(code(reason).code());
         };

@@ -185,6 +185,12 @@ record GrpcRows(SecretTopicCluster cluster) {
                                 GroupServiceGrpc.getCommitOffsetsMethod(),
                                 "group: '{idle}' removed { topic {ref} }")
                         .with(ROUTED),
+                request(
+                                GroupServiceGrpc.getFetchOffsetsMethod(),
+                                "group: '{idle}' partitions { topic {ref} }")
+                        .with(ROUTED),
+                request(GroupServiceGrpc.getFetchOffsetsMethod(), "group: '{idle}'")
+                        .with(LISTS_TOPICS, ROUTED),
                 request(GroupServiceGrpc.getListGroupsMethod(), "").with(ROUTED),
                 request(GroupServiceGrpc.getDescribeGroupMethod(), "group: '{idle}'")
                         .with(LISTS_TOPICS, ROUTED),
@@ -293,6 +299,7 @@ record GrpcRows(SecretTopicCluster cluster) {
                         "ReplicaSalvageService/RebuildReplica",
                         "NodeStorageService/EstimateDeletion",
                         "NodeStorageService/DeleteOrphanedPartitions",
+                        "TransactionalOffsetService/CommitInTransaction",
                         "NodeUsageService/ReadUsage")
                 .map(
                         name ->

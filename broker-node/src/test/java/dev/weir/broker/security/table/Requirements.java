@@ -61,6 +61,8 @@ final class Requirements {
                         .variant("setting offsets", "offsets {"),
                 grpc("GroupService/CommitOffsets", "DELETE group", "READ topic")
                         .variant("removing offsets", "removed {"),
+                grpc("GroupService/FetchOffsets", "DESCRIBE group", "DESCRIBE topic")
+                        .note("A request for all partitions shows only topics with `DESCRIBE`."),
                 grpc("GroupService/ListGroups").note(VISIBLE_GROUPS),
                 grpc("GroupService/DescribeGroup", "DESCRIBE group").note(VISIBLE_TOPICS),
                 grpc("GroupService/DeleteGroup", "DELETE group"));

@@ -18,7 +18,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /// Moves each group member's current assignment toward the target assignment, as in KIP-848. A
-/// partition is assigned to its new owner only after the old owner has acknowledged its revocation.
+/// partition is assigned to its new owner only after the old owner has acknowledged its revocation,
+/// and only while it has no pending offset (KIP-447).
 final class AssignmentReconciler {
 
     private final String group;
@@ -104,6 +105,9 @@ final class AssignmentReconciler {
     void reconcile(ClusterImage image, CoordinatorResult result) {
         isPending = false;
         for (var member : List.copyOf(contents.members())) {
+            if (inheritsPendingOffset(member)) {
+                continue;
+            }
             var session = sessions.of(member.memberId());
             var updated =
                     member.client().usesHeartbeats()
@@ -120,6 +124,13 @@ final class AssignmentReconciler {
                 result.addEffect(assignment(current, session.stream(), image));
             }
         }
+    }
+
+    /// Returns whether a static member has taken over a partition with a pending offset and has no
+    /// assignment yet. That assignment must wait, because it carries the offset to resume at.
+    private boolean inheritsPendingOffset(MemberState member) {
+        return member.epoch() == 0
+                && member.ownership().keySet().stream().anyMatch(contents::isPending);
     }
 
     /// Starts the rebalance timeout of a member with revoked partitions, unless it is running.
@@ -146,7 +157,9 @@ final class AssignmentReconciler {
                                 ? entry.revokedAt(epoch)
                                 : entry);
         for (var partition : memberTarget) {
-            if (contents.owner(partition).isEmpty() && !permissions.isUnverified(member)) {
+            if (contents.owner(partition).isEmpty()
+                    && !contents.isPending(partition)
+                    && !permissions.isUnverified(member)) {
                 ownership.put(partition, OwnershipEpochs.assignedAt(epoch));
             }
         }

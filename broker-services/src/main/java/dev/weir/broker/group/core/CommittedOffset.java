@@ -22,4 +22,8 @@ public record CommittedOffset(
     public boolean isPosition() {
         return offset >= 0;
     }
+
+    CommittedOffset committedAt(long wallMs) {
+        return new CommittedOffset(offset, leaderEpoch, metadata, wallMs);
+    }
 }

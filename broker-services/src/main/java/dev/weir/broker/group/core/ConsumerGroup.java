@@ -376,9 +376,7 @@ final class ConsumerGroup {
                 (partition, offset) -> {
                     var entry = member.ownership().get(partition);
                     if (entry != null && entry.assignedEpoch() <= memberEpoch) {
-                        result.write(
-                                new GroupStateRecord.OffsetSaved(name, partition, offset),
-                                contents);
+                        result.writeOffset(name, partition, offset, contents);
                     } else {
                         rejected.add(partition);
                     }
@@ -406,11 +404,51 @@ final class ConsumerGroup {
             return Optional.of(commit(member, identity.generation(), offsets, result));
         }
         offsets.forEach(
-                (partition, offset) ->
-                        result.write(
-                                new GroupStateRecord.OffsetSaved(name, partition, offset),
-                                contents));
+                (partition, offset) -> result.writeOffset(name, partition, offset, contents));
         return Optional.of(List.of());
+    }
+
+    /// Returns the reason why a member may not commit these partitions in a transaction, if there
+    /// is one. The rules are those of [#commitOffsets], except that another member's partition is
+    /// always refused: both would process the same records.
+    Optional<GroupError> validateTransactionalCommit(
+            ClassicRequest.MemberIdentity identity, Set<TopicIdPartition> partitions) {
+        var member = contents.member(identity.memberId()).orElse(null);
+        if (member == null) {
+            return Optional.of(GroupError.UNKNOWN_MEMBER);
+        }
+        if (identity.generation() > member.epoch()) {
+            return Optional.of(GroupError.FENCED_EPOCH);
+        }
+        boolean mayCommitUnowned =
+                member.client().usesHeartbeats() && identity.generation() == member.epoch();
+        for (var partition : partitions) {
+            var owned = member.ownership().get(partition);
+            boolean isAllowed =
+                    owned == null
+                            ? mayCommitUnowned && contents.owner(partition).isEmpty()
+                            : owned.assignedEpoch() <= identity.generation();
+            if (!isAllowed) {
+                return Optional.of(GroupError.NOT_OWNER);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /// Called after pending offsets were committed or discarded. Reconciles only if an assignment
+    /// or the removal of a deleted topic's offsets has waited for that, which is rare.
+    void onTransactionEnded(Set<TopicIdPartition> partitions, ClusterImage image) {
+        for (var partition : partitions) {
+            boolean isAssigned =
+                    contents.owner(partition)
+                            .flatMap(contents::member)
+                            .filter(owner -> owner.epoch() > 0)
+                            .isPresent();
+            if ((!isAssigned && !contents.members().isEmpty())
+                    || image.topics().topic(partition.topicId()).isEmpty()) {
+                reconciliation.markPending();
+            }
+        }
     }
 
     /// Called after offsets were altered from outside the group.
@@ -483,7 +521,8 @@ final class ConsumerGroup {
     /// once more before they release their partitions.
     private void removeOffsetsOfDeletedTopics(ClusterImage image, CoordinatorResult result) {
         for (var partition : List.copyOf(contents.offsets().keySet())) {
-            if (image.topics().topic(partition.topicId()).isEmpty()) {
+            if (image.topics().topic(partition.topicId()).isEmpty()
+                    && !contents.isPending(partition)) {
                 result.write(new GroupStateRecord.OffsetRemoved(name, partition), contents);
             }
         }

@@ -3,11 +3,13 @@ package dev.weir.broker.group.core;
 
 import dev.weir.broker.coordinator.core.CoordinatorShard;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
+import dev.weir.common.TopicIdPartition;
 
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.function.LongConsumer;
 
@@ -45,6 +47,22 @@ final class CoordinatorResult implements CoordinatorShard.Result<GroupEffect, Gr
         } else {
             records.putLast(record.key(), record);
         }
+    }
+
+    /// Writes an offset that is committed outside a transaction. The partition's pending offset
+    /// stays, and replaces this one if its transaction commits.
+    void writeOffset(
+            String group,
+            TopicIdPartition partition,
+            CommittedOffset offset,
+            PersistentGroupState contents) {
+        var pending = contents.pendingOffsets().get(partition);
+        write(
+                pending == null
+                        ? new GroupStateRecord.OffsetSaved(group, partition, offset)
+                        : new GroupStateRecord.PendingOffsetSaved(
+                                group, partition, Optional.of(offset), pending),
+                contents);
     }
 
     /// Like [#write], for a member's new assignment, which is written after all other records.

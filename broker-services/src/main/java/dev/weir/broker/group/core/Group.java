@@ -17,11 +17,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// The state of one consumer group: its members and its committed offsets.
+/// The state of one consumer group: its members, and its committed and pending offsets.
 ///
 /// The members use either server-side assignment ([ConsumerGroup]) or Kafka's classic protocol
 /// ([ClassicGroup]), never both at once. The first member to join an empty group determines which.
@@ -133,6 +134,11 @@ final class Group {
             }
             case GroupEvent.Classic(var request) -> handleClassic(request, time, result);
             case GroupEvent.OffsetCommit request -> commitOffsets(request, image, result);
+            case GroupEvent.TransactionalCommit request -> {
+                // A read that has waited for the previous transaction must not see this one.
+                respondToOffsetReads(result);
+                transactionalOffsets().add(request, image, result);
+            }
             case GroupEvent.AlterOffsets request -> {
                 boolean existed = !hasNoState();
                 alterOffsets(request, image, result);
@@ -141,13 +147,37 @@ final class Group {
                 }
             }
             case GroupEvent.OffsetFetch(long callId) -> offsetCalls.add(callId);
+            case GroupEvent.StableOffsetFetch(long callId, _) -> offsetCalls.add(callId);
             case GroupEvent.DescribeGroup(long callId) -> describeCalls.add(callId);
             case GroupEvent.DeleteGroup(long callId) -> delete(callId, result);
+            case GroupEvent.MessageReceived _ ->
+                    throw new IllegalStateException("not an event of one group: " + event);
         }
         maybeTransitionToEmpty(before, time, result);
         if (hasNoState()) {
             respondToReads(image, result);
         }
+        footprint.update(hasNoState());
+    }
+
+    /// Returns the rules for the group's pending offsets.
+    TransactionalOffsets transactionalOffsets() {
+        return new TransactionalOffsets(name, contents, consumers, classic);
+    }
+
+    /// Returns whether an open transaction has offsets for the group.
+    boolean hasPendingOffsets() {
+        return !contents.pendingOffsets().isEmpty();
+    }
+
+    /// Commits or discards a producer's pending offsets. [#reconcile] must follow.
+    void endTransaction(
+            long producerId,
+            boolean isCommit,
+            ClusterImage image,
+            long wallMs,
+            CoordinatorResult result) {
+        transactionalOffsets().end(producerId, isCommit, image, wallMs, result);
         footprint.update(hasNoState());
     }
 
@@ -159,6 +189,7 @@ final class Group {
             case GroupEvent.Committed commit -> endStream(commit.stream(), time, result);
             case GroupEvent.Heartbeat heartbeat -> respond(heartbeat.callId(), full, result);
             case GroupEvent.AlterOffsets request -> respond(request.callId(), full, result);
+            case GroupEvent.TransactionalCommit commit -> respond(commit.callId(), full, result);
             case GroupEvent.OffsetCommit commit ->
                     respond(
                             commit.callId(),
@@ -275,9 +306,7 @@ final class Group {
             if (error.isEmpty()) {
                 offsets.forEach(
                         (partition, offset) ->
-                                result.write(
-                                        new GroupStateRecord.OffsetSaved(name, partition, offset),
-                                        contents));
+                                result.writeOffset(name, partition, offset, contents));
             }
         }
         respond(request.callId(), error, rejected, result);
@@ -296,14 +325,17 @@ final class Group {
             respond(request.callId(), Optional.of(GroupError.GROUP_NOT_EMPTY), result);
             return;
         }
+        if (request.offsets().keySet().stream().anyMatch(contents::isPending)
+                || request.removed().stream().anyMatch(contents::isPending)) {
+            respond(request.callId(), Optional.of(GroupError.OFFSETS_PENDING), result);
+            return;
+        }
         // The record in which the last owner released a partition may still be pending.
         result.keepOrder();
         request.offsets()
                 .forEach(
                         (partition, offset) ->
-                                result.write(
-                                        new GroupStateRecord.OffsetSaved(name, partition, offset),
-                                        contents));
+                                result.writeOffset(name, partition, offset, contents));
         for (var partition : request.removed()) {
             if (contents.offsets().containsKey(partition)) {
                 result.write(new GroupStateRecord.OffsetRemoved(name, partition), contents);
@@ -321,14 +353,22 @@ final class Group {
                 || classic.snapshot().maySubscribeTo(topic.orElse(""));
     }
 
-    private void respondToReads(ClusterImage image, CoordinatorResult result) {
+    private void respondToOffsetReads(CoordinatorResult result) {
         if (!offsetCalls.isEmpty()) {
+            var pending =
+                    Collections.unmodifiableSortedSet(
+                            new TreeSet<>(contents.pendingOffsets().keySet()));
             var offsets = Collections.unmodifiableSortedMap(new TreeMap<>(contents.offsets()));
             offsetCalls.forEach(
                     callId ->
-                            result.addEffect(new GroupEffect.OffsetFetchResponse(callId, offsets)));
+                            result.addEffect(
+                                    new GroupEffect.OffsetFetchResponse(callId, offsets, pending)));
             offsetCalls.clear();
         }
+    }
+
+    private void respondToReads(ClusterImage image, CoordinatorResult result) {
+        respondToOffsetReads(result);
         if (hasNoState()) {
             describeCalls.forEach(
                     callId -> respond(callId, Optional.of(GroupError.UNKNOWN_GROUP), result));
@@ -353,6 +393,7 @@ final class Group {
                 isClassic ? view.members() : consumers.memberSnapshots(),
                 isClassic ? view.subscribed() : consumers.subscribed(),
                 positions,
+                new TreeMap<>(contents.pendingOffsets()),
                 contents.idleSinceMs(),
                 classicSnapshot,
                 !contents.members().isEmpty() || (contents.wasEmptied() && classic.hasNoState()));
@@ -363,6 +404,8 @@ final class Group {
             respond(callId, Optional.of(GroupError.UNKNOWN_GROUP), result);
         } else if (hasMembers()) {
             respond(callId, Optional.of(GroupError.GROUP_NOT_EMPTY), result);
+        } else if (hasPendingOffsets()) {
+            respond(callId, Optional.of(GroupError.OFFSETS_PENDING), result);
         } else {
             deleteState(result);
             respond(callId, Optional.empty(), result);
@@ -398,7 +441,7 @@ final class Group {
         if (!isEmptied || neverFormed) {
             return;
         }
-        if (before == Membership.STREAMS && contents.offsets().isEmpty()) {
+        if (before == Membership.STREAMS && contents.offsets().isEmpty() && !hasPendingOffsets()) {
             deleteState(result);
         } else {
             result.write(new GroupStateRecord.GroupEmptied(name, time.wallMs()), contents);
@@ -445,6 +488,7 @@ final class Group {
         boolean isExpired =
                 !hasMembers()
                         && !hasNoState()
+                        && !hasPendingOffsets()
                         && time.mayExpire()
                         && time.wallMs() - Math.max(contents.idleSinceMs(), offsetsDeletedAtMs)
                                 >= retentionMs();

@@ -4,15 +4,20 @@ package dev.weir.broker.group.core;
 import dev.weir.broker.coordinator.core.CoordinatorShard;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.broker.group.classic.core.ClassicRequest;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ConfigsImage;
+import dev.weir.replica.core.TransactionMessage;
+
+import org.jspecify.annotations.Nullable;
 
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.stream.Collectors;
 
 /// The deterministic state machine for all consumer groups stored in one `__consumer_offsets`
@@ -23,6 +28,8 @@ public final class GroupCoordinatorShard
 
     private final GroupCoordinatorSettings settings;
     private final GroupMemoryBudget memory;
+    private final TopicIdPartition partition;
+    private final int leaderEpoch;
     private final SortedMap<String, Group> groups = new TreeMap<>();
     private ClusterImage image = ClusterImage.EMPTY;
     private ConfigsImage configs = ConfigsImage.EMPTY;
@@ -36,18 +43,40 @@ public final class GroupCoordinatorShard
     /// thousand.
     private final SortedSet<String> dirtyGroups = new TreeSet<>();
 
-    /// An event and the id of its group.
-    public record Input(String group, GroupEvent event) {}
+    /// Null until a transaction involves this shard.
+    private @Nullable GroupTransactions transactions;
 
-    /// Creates a shard without a memory limit.
+    /// An event and the id of its group.
+    public record Input(String group, GroupEvent event) {
+
+        /// Returns the input for a message from a transaction coordinator.
+        public static Input of(TransactionMessage.ToParticipant message) {
+            return new Input("", new GroupEvent.MessageReceived(message));
+        }
+    }
+
+    /// Creates a shard without a memory limit, for a partition that no transaction coordinator
+    /// knows.
     public GroupCoordinatorShard(GroupCoordinatorSettings settings) {
-        this(settings, new GroupMemoryBudget(Long.MAX_VALUE));
+        this(
+                settings,
+                new GroupMemoryBudget(Long.MAX_VALUE),
+                new TopicIdPartition(new UUID(0, 0), 0),
+                0);
     }
 
     /// Creates a shard.
     ///
     /// @param memory the budget shared by all shards of a node
-    public GroupCoordinatorShard(GroupCoordinatorSettings settings, GroupMemoryBudget memory) {
+    /// @param partition the shard's partition, under which it takes part in transactions
+    /// @param leaderEpoch the epoch in which this node leads that partition
+    public GroupCoordinatorShard(
+            GroupCoordinatorSettings settings,
+            GroupMemoryBudget memory,
+            TopicIdPartition partition,
+            int leaderEpoch) {
+        this.partition = partition;
+        this.leaderEpoch = leaderEpoch;
         this.memory = memory;
         this.settings = settings;
     }
@@ -74,6 +103,9 @@ public final class GroupCoordinatorShard
         groups.values().removeIf(group -> group.hasNoState());
         groups.values().forEach(group -> group.onLoaded(time, pending));
         onMetadataChanged(current, time);
+        if (groups.values().stream().anyMatch(Group::hasPendingOffsets)) {
+            transactions(time).recover(groups);
+        }
     }
 
     /// Returns snapshots of all groups, sorted by name.
@@ -83,6 +115,23 @@ public final class GroupCoordinatorShard
 
     @Override
     public void handle(Input input, CoordinatorTimestamp time) {
+        if (transactions != null
+                || input.event() instanceof GroupEvent.TransactionalCommit
+                || input.event() instanceof GroupEvent.MessageReceived) {
+            transactions(time).handle(input, time);
+        } else {
+            apply(input, time);
+        }
+    }
+
+    private GroupTransactions transactions(CoordinatorTimestamp time) {
+        if (transactions == null) {
+            transactions = new GroupTransactions(partition, leaderEpoch, new ShardGroups(), time);
+        }
+        return transactions;
+    }
+
+    private void apply(Input input, CoordinatorTimestamp time) {
         var name = input.group();
         boolean isNew = !groups.containsKey(name);
         var group = group(name);
@@ -127,18 +176,19 @@ public final class GroupCoordinatorShard
     /// Expires members and offsets whose timeouts have passed.
     @Override
     public void tick(CoordinatorTimestamp time) {
+        if (transactions != null) {
+            transactions.tick(time);
+        }
         groups.values().forEach(group -> group.expire(time, pending));
         dirtyGroups.addAll(groups.keySet());
     }
 
-    /// Returns the monotonic time at which the next membership deadline needs a [#tick], or
-    /// [Long#MAX_VALUE] if there is none.
+    /// Returns the monotonic time at which the next deadline of a member or transaction needs a
+    /// [#tick], or [Long#MAX_VALUE] if there is none.
     @Override
     public long deadlineMs() {
-        return groups.values().stream()
-                .mapToLong(Group::deadlineMs)
-                .min()
-                .orElse(MemberSession.NEVER);
+        long deadlineMs = transactions == null ? MemberSession.NEVER : transactions.deadlineMs();
+        return groups.values().stream().mapToLong(Group::deadlineMs).reduce(deadlineMs, Math::min);
     }
 
     private Group group(String name) {
@@ -160,11 +210,37 @@ public final class GroupCoordinatorShard
             group.reconcile(image, time, pending);
             if (group.hasNoState()) {
                 groups.remove(name);
+            } else if (transactions != null && group.hasPendingOffsets()) {
+                transactions.onReconciled(group, time);
             }
         }
         dirtyGroups.clear();
         var result = pending;
         pending = new CoordinatorResult();
         return result;
+    }
+
+    private final class ShardGroups implements GroupTransactions.Groups {
+
+        @Override
+        public @Nullable Group find(String name) {
+            return groups.get(name);
+        }
+
+        @Override
+        public void apply(Input input, CoordinatorTimestamp time) {
+            GroupCoordinatorShard.this.apply(input, time);
+        }
+
+        @Override
+        public void endTransaction(String name, long producerId, boolean isCommit, long wallMs) {
+            group(name).endTransaction(producerId, isCommit, image, wallMs, pending);
+            dirtyGroups.add(name);
+        }
+
+        @Override
+        public CoordinatorResult result() {
+            return pending;
+        }
     }
 }

@@ -5,13 +5,17 @@ import dev.weir.broker.coordinator.core.CoordinatorShard;
 import dev.weir.broker.group.classic.core.ClassicGroupError;
 import dev.weir.broker.group.classic.core.ClassicResponse;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.replica.core.TransactionMessage;
+import dev.weir.replica.core.TransactionRejection;
 
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
+import java.util.SortedSet;
 
-/// A response or notification from the group coordinator to a client.
+/// A response or notification from the group coordinator to a client, or a message to a transaction
+/// coordinator.
 ///
 /// Effects are delivered in order, and only after all earlier records are committed, so the
 /// recipient can rely on them even after a coordinator failover.
@@ -20,12 +24,12 @@ public sealed interface GroupEffect extends CoordinatorShard.Effect {
     @Override
     default boolean isFinal() {
         return switch (this) {
-            case Assigned _, StreamCommitResponse _ -> false;
+            case Assigned _, StreamCommitResponse _, SendMessage _ -> false;
             case StreamEnded _, MemberLeft _, Response _ -> true;
         };
     }
 
-    /// The single response to a call. All other effects go to streams.
+    /// The single response to a call. All other effects but [SendMessage] go to streams.
     sealed interface Response extends GroupEffect {}
 
     /// A member's complete new assignment.
@@ -95,8 +99,16 @@ public sealed interface GroupEffect extends CoordinatorShard.Effect {
             long recipient, Optional<ClassicGroupError> error, List<TopicIdPartition> rejected)
             implements Response {}
 
+    /// The response to a transactional commit whose producer may not write. No offset was stored.
+    record TransactionRejected(long recipient, TransactionRejection reason) implements Response {}
+
     /// The group's committed offsets.
-    record OffsetFetchResponse(long recipient, SortedMap<TopicIdPartition, CommittedOffset> offsets)
+    ///
+    /// @param pending the partitions whose committed offset an open transaction may still change
+    record OffsetFetchResponse(
+            long recipient,
+            SortedMap<TopicIdPartition, CommittedOffset> offsets,
+            SortedSet<TopicIdPartition> pending)
             implements Response {}
 
     /// A response without data. An empty `error` means success.
@@ -104,4 +116,12 @@ public sealed interface GroupEffect extends CoordinatorShard.Effect {
 
     /// The response to a describe request.
     record DescribeResponse(long recipient, GroupSnapshot group) implements Response {}
+
+    /// A message to a transaction coordinator. It belongs to no call, and may be lost.
+    record SendMessage(TransactionMessage.ToCoordinator message) implements GroupEffect {
+        @Override
+        public long recipient() {
+            return NO_CALL;
+        }
+    }
 }

@@ -23,6 +23,10 @@ public enum GroupError {
     GROUP_NOT_EMPTY,
     /// The group has members that use the classic protocol.
     WRONG_GROUP_TYPE,
+    /// The member does not own a partition whose offset a transaction was to commit.
+    NOT_OWNER,
+    /// Another transaction has a pending offset for a partition that the request would change.
+    OFFSETS_PENDING,
     /// The group does not exist.
     UNKNOWN_GROUP
 }

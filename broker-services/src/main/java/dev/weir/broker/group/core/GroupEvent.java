@@ -3,6 +3,8 @@ package dev.weir.broker.group.core;
 
 import dev.weir.broker.group.classic.core.ClassicRequest;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.TransactionMessage;
 
 import java.util.Optional;
 import java.util.SortedMap;
@@ -113,6 +115,31 @@ public sealed interface GroupEvent {
 
     /// A request for the group's committed offsets.
     record OffsetFetch(long callId) implements GroupEvent {}
+
+    /// A request for committed offsets that no open transaction can change (KIP-447). The response
+    /// waits for a limited time while one of the partitions has a pending offset.
+    ///
+    /// @param partitions selects the partitions that the caller is interested in
+    record StableOffsetFetch(long callId, Predicate<TopicIdPartition> partitions)
+            implements GroupEvent {}
+
+    /// Offsets that are committed if a transaction commits. It gets a
+    /// [GroupEffect.OffsetCommitResponse] when they are pending. If none is, it gets a
+    /// [GroupEffect.TransactionRejected] or a [GroupEffect.StatusResponse]. A producer must await
+    /// the response before it sends another offset for the same partition.
+    ///
+    /// @param identity the member that consumed the records; without a member id, an instance id
+    ///   and a generation, the offsets are accepted even if the group has members (KAFKA-18060)
+    record TransactionalCommit(
+            long callId,
+            String transactionalId,
+            ProducerIdentity producer,
+            ClassicRequest.MemberIdentity identity,
+            SortedMap<TopicIdPartition, CommittedOffset> offsets)
+            implements GroupEvent {}
+
+    /// A message from a transaction coordinator. It concerns the whole shard, not one group.
+    record MessageReceived(TransactionMessage.ToParticipant message) implements GroupEvent {}
 
     /// An administrative request to set or delete committed offsets.
     record AlterOffsets(

@@ -19,6 +19,10 @@ final class GroupHeapSizes {
 
     private static final int MEMBER_BYTES = 800;
     private static final int OFFSET_BYTES = 128;
+
+    /// The size of a pending offset in addition to its offset, with its producer's registration.
+    private static final int PENDING_BYTES = 256;
+
     private static final int NAME_BYTES = 96;
     private static final int INITIAL_COUNT_BYTES = 160;
 
@@ -52,6 +56,15 @@ final class GroupHeapSizes {
     /// Returns the size of a committed offset, or 0 for null.
     static long ofOffset(@Nullable CommittedOffset offset) {
         return offset == null ? 0 : OFFSET_BYTES + ofText(offset.metadata());
+    }
+
+    /// Returns the size of a pending offset, or 0 for null.
+    static long ofPending(@Nullable PendingOffset pending) {
+        return pending == null ? 0 : ofPending(pending.offset(), pending.memberId());
+    }
+
+    static long ofPending(CommittedOffset offset, String memberId) {
+        return PENDING_BYTES + ofOffset(offset) + ofText(memberId);
     }
 
     /// Returns the size of the initial partition count kept for a topic or pattern.

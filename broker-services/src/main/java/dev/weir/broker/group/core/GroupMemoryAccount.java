@@ -109,6 +109,7 @@ final class GroupMemoryAccount {
             case GroupEvent.Heartbeat heartbeat -> ofHeartbeat(heartbeat, image);
             case GroupEvent.Committed commit -> ofOffsets(commit.offsets());
             case GroupEvent.OffsetCommit commit -> ofOffsets(commit.offsets());
+            case GroupEvent.TransactionalCommit commit -> ofPending(commit);
             case GroupEvent.AlterOffsets commit -> ofOffsets(commit.offsets());
             case GroupEvent.Classic(ClassicRequest.Join joined) ->
                     new Growth(
@@ -173,6 +174,26 @@ final class GroupMemoryAccount {
             bytes +=
                     GroupHeapSizes.ofOffset(offset.getValue())
                             - GroupHeapSizes.ofOffset(stored.get(offset.getKey()));
+        }
+        return new Growth(bytes, 0);
+    }
+
+    /// An offset that has a committed predecessor is admitted like a plain commit that replaces it,
+    /// so that running applications continue when the budget is used up. The excess ends with the
+    /// transaction.
+    private Growth ofPending(GroupEvent.TransactionalCommit commit) {
+        long bytes = 0;
+        var stored = contents.offsets();
+        for (var offset : commit.offsets().entrySet()) {
+            var before = stored.get(offset.getKey());
+            bytes +=
+                    before == null
+                            ? GroupHeapSizes.ofPending(
+                                            offset.getValue(), commit.identity().memberId())
+                                    - GroupHeapSizes.ofPending(
+                                            contents.pendingOffsets().get(offset.getKey()))
+                            : GroupHeapSizes.ofOffset(offset.getValue())
+                                    - GroupHeapSizes.ofOffset(before);
         }
         return new Growth(bytes, 0);
     }

@@ -22,6 +22,7 @@ import java.util.TreeSet;
 /// @param members the members, sorted by id; for a classic group, in join order
 /// @param subscribed all partitions that members subscribe to, whether assigned yet or not
 /// @param offsets the committed offsets, excluding negative ones
+/// @param pendingOffsets the offsets of open transactions
 /// @param idleSinceMs the later of the last member's departure and the last commit, in milliseconds
 ///   since the Unix epoch; meaningful only while there are no members
 /// @param classic the state of the classic protocol, if the group uses it
@@ -33,6 +34,7 @@ public record GroupSnapshot(
         List<Member> members,
         SortedSet<TopicIdPartition> subscribed,
         SortedMap<TopicIdPartition, CommittedOffset> offsets,
+        SortedMap<TopicIdPartition, PendingOffset> pendingOffsets,
         long idleSinceMs,
         ClassicGroupSnapshot classic,
         boolean isConsumerProtocol) {
@@ -59,6 +61,7 @@ public record GroupSnapshot(
         members = List.copyOf(members);
         subscribed = Collections.unmodifiableSortedSet(subscribed);
         offsets = Collections.unmodifiableSortedMap(offsets);
+        pendingOffsets = Collections.unmodifiableSortedMap(pendingOffsets);
     }
 
     /// Returns whether the current or most recent members use the classic protocol.
@@ -67,10 +70,12 @@ public record GroupSnapshot(
                 || !classic.generation().equals(Generation.NONE);
     }
 
-    /// Returns all partitions that are subscribed to, are owned, or have a committed offset.
+    /// Returns all partitions that are subscribed to, are owned, or have a committed or pending
+    /// offset.
     public SortedSet<TopicIdPartition> partitions() {
         var partitions = new TreeSet<>(subscribed);
         partitions.addAll(offsets.keySet());
+        partitions.addAll(pendingOffsets.keySet());
         partitions.addAll(owners().keySet());
         return partitions;
     }

@@ -5,6 +5,8 @@ import dev.weir.broker.group.classic.core.ClassicMember;
 import dev.weir.broker.group.classic.core.Generation;
 import dev.weir.common.TopicIdPartition;
 
+import java.util.Optional;
+
 /// A change to a consumer group's state, as stored in `__consumer_offsets`.
 ///
 /// The last record for each [#key] wins, so the log can be compacted. A new coordinator rebuilds
@@ -23,7 +25,7 @@ public sealed interface GroupStateRecord {
         /// The key of a member that uses server-side assignment.
         record OfMember(String group, String memberId) implements Key {}
 
-        /// The key of a group's committed offset for a partition.
+        /// The key of a group's committed and pending offset for a partition.
         record OfOffset(String group, TopicIdPartition partition) implements Key {}
 
         /// The key of the initial partition count of a subscribed topic or pattern.
@@ -88,7 +90,7 @@ public sealed interface GroupStateRecord {
         }
     }
 
-    /// A committed offset.
+    /// A committed offset. The partition has no pending offset.
     record OffsetSaved(String group, TopicIdPartition partition, CommittedOffset offset)
             implements GroupStateRecord {
         @Override
@@ -97,7 +99,21 @@ public sealed interface GroupStateRecord {
         }
     }
 
-    /// The tombstone of a committed offset.
+    /// A pending offset, together with the partition's committed offset if it has one. Both are in
+    /// one record, so that no prefix of the log can bring back an offset that has been replaced.
+    record PendingOffsetSaved(
+            String group,
+            TopicIdPartition partition,
+            Optional<CommittedOffset> committed,
+            PendingOffset pending)
+            implements GroupStateRecord {
+        @Override
+        public Key key() {
+            return new Key.OfOffset(group, partition);
+        }
+    }
+
+    /// The tombstone of a partition's committed and pending offset.
     record OffsetRemoved(String group, TopicIdPartition partition) implements GroupStateRecord {
         @Override
         public Key key() {

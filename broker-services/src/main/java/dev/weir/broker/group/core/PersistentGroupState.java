@@ -3,6 +3,8 @@ package dev.weir.broker.group.core;
 
 import dev.weir.common.TopicIdPartition;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
@@ -13,8 +15,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/// The state of a consumer group that is rebuilt from its log records: members, partition owners
-/// and committed offsets.
+/// The state of a consumer group that is rebuilt from its log records: members, partition owners,
+/// and committed and pending offsets.
 ///
 /// The members of a classic group are held separately. Nothing else about a group survives a
 /// coordinator change.
@@ -25,6 +27,7 @@ public final class PersistentGroupState {
 
     private final SortedMap<String, MemberState> members = new TreeMap<>();
     private final SortedMap<TopicIdPartition, CommittedOffset> offsets = new TreeMap<>();
+    private final SortedMap<TopicIdPartition, PendingOffset> pendingOffsets = new TreeMap<>();
     private final Map<TopicSelector, InitialPartitionCount> initialCounts = new HashMap<>();
     private final Map<TopicIdPartition, String> owners = new HashMap<>();
     private long emptySinceMs;
@@ -72,11 +75,15 @@ public final class PersistentGroupState {
                 }
             }
             case GroupStateRecord.OffsetSaved(_, var partition, var offset) ->
-                    heapBytes +=
-                            GroupHeapSizes.ofOffset(offset)
-                                    - GroupHeapSizes.ofOffset(offsets.put(partition, offset));
+                    setOffsets(partition, offset, null);
+            case GroupStateRecord.PendingOffsetSaved(
+                            _,
+                            var partition,
+                            var committed,
+                            var pending) ->
+                    setOffsets(partition, committed.orElse(null), pending);
             case GroupStateRecord.OffsetRemoved(_, var partition) ->
-                    heapBytes -= GroupHeapSizes.ofOffset(offsets.remove(partition));
+                    setOffsets(partition, null, null);
             case GroupStateRecord.InitialCountSaved(_, var selector, var initialCount) ->
                     heapBytes +=
                             initialCounts.put(selector, initialCount) == null
@@ -96,6 +103,20 @@ public final class PersistentGroupState {
             case GroupStateRecord.GroupEmptied(_, long sinceMs) -> emptySinceMs = sinceMs;
             case GroupStateRecord.GroupRemoved _ -> emptySinceMs = 0;
         }
+    }
+
+    private void setOffsets(
+            TopicIdPartition partition,
+            @Nullable CommittedOffset committed,
+            @Nullable PendingOffset pending) {
+        var oldCommitted =
+                committed == null ? offsets.remove(partition) : offsets.put(partition, committed);
+        var oldPending =
+                pending == null
+                        ? pendingOffsets.remove(partition)
+                        : pendingOffsets.put(partition, pending);
+        heapBytes += GroupHeapSizes.ofOffset(committed) - GroupHeapSizes.ofOffset(oldCommitted);
+        heapBytes += GroupHeapSizes.ofPending(pending) - GroupHeapSizes.ofPending(oldPending);
     }
 
     private void addOwner(MemberState member) {
@@ -148,6 +169,16 @@ public final class PersistentGroupState {
         return Collections.unmodifiableSortedMap(offsets);
     }
 
+    /// Returns a read-only view of the offsets of open transactions. A partition has at most one.
+    public SortedMap<TopicIdPartition, PendingOffset> pendingOffsets() {
+        return Collections.unmodifiableSortedMap(pendingOffsets);
+    }
+
+    /// Returns whether an open transaction may still change the partition's committed offset.
+    boolean isPending(TopicIdPartition partition) {
+        return pendingOffsets.containsKey(partition);
+    }
+
     /// Returns the partition count recorded when the group first subscribed to a topic or pattern.
     Optional<InitialPartitionCount> initialCount(TopicSelector selector) {
         return Optional.ofNullable(initialCounts.get(selector));
@@ -182,6 +213,9 @@ public final class PersistentGroupState {
 
     /// Returns whether the group has no members, no offsets and no record of having become empty.
     boolean hasNoState() {
-        return members.isEmpty() && offsets.isEmpty() && emptySinceMs == 0;
+        return members.isEmpty()
+                && offsets.isEmpty()
+                && pendingOffsets.isEmpty()
+                && emptySinceMs == 0;
     }
 }

@@ -42,6 +42,8 @@ public record VisibleGroup(
         subscribed.removeIf(isHidden);
         var offsets = new TreeMap<>(group.offsets());
         offsets.keySet().removeIf(isHidden);
+        var pendingOffsets = new TreeMap<>(group.pendingOffsets());
+        pendingOffsets.keySet().removeIf(isHidden);
         var visible =
                 new GroupSnapshot(
                         group.name(),
@@ -49,6 +51,7 @@ public record VisibleGroup(
                         members,
                         subscribed,
                         offsets,
+                        pendingOffsets,
                         group.idleSinceMs(),
                         group.classic().withoutTopics(mayDescribe.negate()),
                         group.isConsumerProtocol());

@@ -11,6 +11,7 @@ import dev.weir.api.internal.v1.GroupValue;
 import dev.weir.api.internal.v1.InitialPartitionCountValue;
 import dev.weir.api.internal.v1.MemberValue;
 import dev.weir.api.internal.v1.OffsetValue;
+import dev.weir.api.internal.v1.PendingOffsetValue;
 import dev.weir.broker.coordinator.CoordinatorRecordCodec;
 import dev.weir.broker.group.core.AssignmentStrategy;
 import dev.weir.broker.group.core.CommittedOffset;
@@ -20,8 +21,10 @@ import dev.weir.broker.group.core.InitialPartitionCount;
 import dev.weir.broker.group.core.MemberClientInfo;
 import dev.weir.broker.group.core.MemberState;
 import dev.weir.broker.group.core.OwnershipEpochs;
+import dev.weir.broker.group.core.PendingOffset;
 import dev.weir.broker.group.core.TopicSelector;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.replica.core.ProducerIdentity;
 
 import org.jspecify.annotations.Nullable;
 
@@ -63,6 +66,8 @@ public final class GroupStateRecordCodec implements CoordinatorRecordCodec<Group
         switch (record) {
             case GroupStateRecord.MemberSaved(_, var member) -> value.setMember(value(member));
             case GroupStateRecord.OffsetSaved(_, _, var offset) -> value.setOffset(value(offset));
+            case GroupStateRecord.PendingOffsetSaved(_, _, var committed, var pending) ->
+                    value.setPendingOffset(value(committed, pending));
             case GroupStateRecord.InitialCountSaved(_, _, var initialCount) ->
                     value.setInitialPartitionCount(value(initialCount));
             case GroupStateRecord.GroupEmptied(_, long sinceMs) -> value.setEmptySinceMs(sinceMs);
@@ -106,8 +111,7 @@ public final class GroupStateRecordCodec implements CoordinatorRecordCodec<Group
                                         key.getPartition().getPartition());
                         yield isTombstone
                                 ? new GroupStateRecord.OffsetRemoved(group, partition)
-                                : new GroupStateRecord.OffsetSaved(
-                                        group, partition, offset(value.getOffset()));
+                                : offsetRecord(group, partition, value);
                     }
                     case TOPIC ->
                             initialCountRecord(
@@ -146,6 +150,39 @@ public final class GroupStateRecordCodec implements CoordinatorRecordCodec<Group
                                     "the key of the group record has no subject");
                 };
         return new Stored<>(record, value.getMetadataOffset());
+    }
+
+    private static GroupStateRecord offsetRecord(
+            String group, TopicIdPartition partition, GroupValue value) {
+        if (!value.hasPendingOffset()) {
+            return new GroupStateRecord.OffsetSaved(group, partition, offset(value.getOffset()));
+        }
+        var pending = value.getPendingOffset();
+        return new GroupStateRecord.PendingOffsetSaved(
+                group,
+                partition,
+                pending.hasCommitted()
+                        ? Optional.of(offset(pending.getCommitted()))
+                        : Optional.empty(),
+                new PendingOffset(
+                        new ProducerIdentity(
+                                pending.getProducerId(), (short) pending.getProducerEpoch()),
+                        offset(pending.getPending()),
+                        pending.getMemberId(),
+                        pending.getStreamMember()));
+    }
+
+    private static PendingOffsetValue value(
+            Optional<CommittedOffset> committed, PendingOffset pending) {
+        var value =
+                PendingOffsetValue.newBuilder()
+                        .setPending(value(pending.offset()))
+                        .setProducerId(pending.producerId())
+                        .setProducerEpoch(pending.producer().epoch())
+                        .setMemberId(pending.memberId())
+                        .setStreamMember(pending.isStreamMember());
+        committed.ifPresent(offset -> value.setCommitted(value(offset)));
+        return value.build();
     }
 
     private static GroupStateRecord initialCountRecord(

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.wire;
 
+import dev.weir.api.internal.v1.TransactionalOffsetServiceGrpc;
 import dev.weir.api.v1.CommitOffsetsRequest;
 import dev.weir.api.v1.DeleteGroupRequest;
 import dev.weir.api.v1.DescribeGroupRequest;
+import dev.weir.api.v1.FetchOffsetsRequest;
 import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.api.v1.JoinRequest;
 import dev.weir.api.v1.JoinResponse;
@@ -12,7 +14,9 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.group.GroupApiErrors;
 import dev.weir.broker.group.GroupDetails;
+import dev.weir.broker.group.GroupOffsetService.FetchedOffset;
 import dev.weir.broker.group.MemberStream;
+import dev.weir.broker.group.TransactionalOffsetCommit;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupSummary;
 import dev.weir.broker.net.ApiErrorMapper;
@@ -67,6 +71,30 @@ public record RemoteGroupClient(PeerClient peers) {
         }
         var method = GroupServiceGrpc.getCommitOffsetsMethod();
         return peers.call(nodeId, caller, method, request.build(), _ -> null);
+    }
+
+    /// Sends the offsets of a transaction, through the internal API.
+    public CompletableFuture<Void> commitInTransaction(
+            int nodeId,
+            RequestContext caller,
+            TransactionalOffsetCommit commit,
+            Map<TopicIdPartition, CommittedOffset> offsets) {
+        var method = TransactionalOffsetServiceGrpc.getCommitInTransactionMethod();
+        return peers.call(
+                nodeId, caller, method, GroupOffsetMessages.toMessage(commit, offsets), _ -> null);
+    }
+
+    public CompletableFuture<List<FetchedOffset>> fetchOffsets(
+            int nodeId, RequestContext caller, String group, Set<TopicIdPartition> partitions) {
+        var request = FetchOffsetsRequest.newBuilder().setGroup(group);
+        for (var id : partitions) {
+            request.addPartitionsBuilder()
+                    .setTopic(TopicRefs.ref(id.topicId()))
+                    .setPartition(id.partition());
+        }
+        var method = GroupServiceGrpc.getFetchOffsetsMethod();
+        return peers.call(
+                nodeId, caller, method, request.build(), GroupOffsetMessages::fromMessage);
     }
 
     /// Lists the groups that a node coordinates.

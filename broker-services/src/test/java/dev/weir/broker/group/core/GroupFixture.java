@@ -40,11 +40,12 @@ public final class GroupFixture {
     static final GroupCoordinatorSettings SETTINGS =
             new GroupCoordinatorSettings(10_000, 500, 100, 1_000_000);
     public static final String GROUP = "g";
+    static final TopicIdPartition SHARD = partition("__consumer_offsets", 0);
 
     final List<GroupStateRecord> log = new ArrayList<>();
     final List<GroupEffect> effects = new ArrayList<>();
     public ClusterImage image = ClusterImage.EMPTY;
-    GroupCoordinatorShard shard = new GroupCoordinatorShard(SETTINGS);
+    GroupCoordinatorShard shard = newShard(new GroupMemoryBudget(Long.MAX_VALUE), 0);
     boolean isLogSlow;
 
     /// The incarnation of the node whose `Consume` call joins on behalf of the next members, or
@@ -55,9 +56,14 @@ public final class GroupFixture {
     public Predicate<String> mayDescribe = _ -> true;
 
     public long nowMs = 1_000;
+    private int leaderEpoch;
     private long lastCallId;
     private int lastMemberId;
     private CoordinatorShard.@Nullable Result<GroupEffect, GroupStateRecord> inFlight;
+
+    static GroupCoordinatorShard newShard(GroupMemoryBudget memory, int leaderEpoch) {
+        return new GroupCoordinatorShard(SETTINGS, memory, SHARD, leaderEpoch);
+    }
 
     public CoordinatorTimestamp time() {
         return new CoordinatorTimestamp(nowMs, 1_700_000_000_000L + nowMs);
@@ -366,7 +372,7 @@ public final class GroupFixture {
 
     /// Simulates a coordinator failover by replaying the log into a new shard.
     void failOver() {
-        shard = new GroupCoordinatorShard(SETTINGS);
+        shard = newShard(new GroupMemoryBudget(Long.MAX_VALUE), ++leaderEpoch);
         inFlight = null;
         log.forEach(shard::replay);
         shard.onLoaded(image, time());

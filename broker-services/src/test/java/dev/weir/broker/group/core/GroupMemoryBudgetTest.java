@@ -34,7 +34,7 @@ class GroupMemoryBudgetTest {
 
     @BeforeEach
     void createTopics() {
-        groups.shard = new GroupCoordinatorShard(GroupFixture.SETTINGS, memory);
+        groups.shard = GroupFixture.newShard(memory, 0);
         groups.createTopic("small", 100);
         groups.createTopic("large", 1_000);
     }
@@ -119,7 +119,7 @@ class GroupMemoryBudgetTest {
     void loadsGroupsAboveTheLimitAndReleasesThemWithTheShard() {
         groups.setOffset(partition("small", 0), 7);
         var smaller = new GroupMemoryBudget(1);
-        var next = new GroupCoordinatorShard(GroupFixture.SETTINGS, smaller);
+        var next = GroupFixture.newShard(smaller, 0);
 
         groups.log.forEach(next::replay);
         next.onLoaded(groups.image, groups.time());

@@ -85,6 +85,11 @@ public final class ClassicGroup {
         return !sessions.isEmpty();
     }
 
+    /// Returns whether the group has a member with this id.
+    public boolean hasMember(String memberId) {
+        return sessions.find(memberId) != null;
+    }
+
     /// Returns whether the group is empty and has no generation to retain.
     public boolean hasNoState() {
         return isEmpty() && !hasGeneration();
@@ -430,7 +435,7 @@ public final class ClassicGroup {
     }
 
     /// Returns an error unless `identity` is a member of the current generation.
-    private Optional<ClassicGroupError> validateGeneration(ClassicRequest.MemberIdentity identity) {
+    public Optional<ClassicGroupError> validateGeneration(ClassicRequest.MemberIdentity identity) {
         return validateMember(identity)
                 .or(
                         () ->

@@ -1,0 +1,256 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.group.core;
+
+import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
+import dev.weir.broker.group.core.GroupCoordinatorShard.Input;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.TransactionMessage;
+import dev.weir.replica.core.TransactionParticipant;
+import dev.weir.replica.core.TransactionRejection;
+import dev.weir.replica.core.TransactionalProducerIds;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/// The transactions of all groups of one shard. Hosts a [TransactionParticipant] whose writes are
+/// pending offsets, and decides when to ask for an abort before the transaction's timeout:
+///
+/// | The offsets came from | The abort is requested |
+/// |---|---|
+/// | A member with a stream | As soon as the member is gone |
+/// | A Kafka consumer | When it is gone, [#ABORT_DELAY_MS] after something began to wait for it |
+/// | No member | [#ABORT_DELAY_MS] after another transaction sent an offset for its partition |
+///
+/// A Kafka producer outlives its consumer, and most applications stop if their commit fails. So a
+/// rebalance alone never aborts a transaction. The request has no effect if the commit is first in
+/// the transaction coordinator's log; either way, the next consumer resumes at the right offset.
+///
+/// Not thread-safe: driven by its [GroupCoordinatorShard], which creates it on first use.
+final class GroupTransactions implements TransactionParticipant.Host<GroupTransactions.Write> {
+
+    /// The time in which an application that has closed its consumer can still commit. It is below
+    /// [DelayedRequests#MAX_DELAY_MS], so that the waiting request usually succeeds.
+    static final long ABORT_DELAY_MS = 1_000;
+
+    /// The groups of the shard.
+    interface Groups {
+
+        /// Returns a group, or null if it does not exist.
+        @Nullable Group find(String name);
+
+        /// Passes an event to its group.
+        void apply(Input input, CoordinatorTimestamp time);
+
+        /// Commits or discards a producer's pending offsets in a group.
+        void endTransaction(String name, long producerId, boolean isCommit, long wallMs);
+
+        /// Returns the result that is being accumulated.
+        CoordinatorResult result();
+    }
+
+    /// @param mayWait whether the commit may still wait for another producer's transaction
+    record Write(String group, GroupEvent.TransactionalCommit commit, boolean mayWait) {}
+
+    private final Groups groups;
+    private final TransactionParticipant<Write> participant;
+    private final DelayedRequests delayed = new DelayedRequests();
+
+    /// The groups in which each producer has pending offsets.
+    private final Map<Long, SortedSet<String>> groupsByProducer = new HashMap<>();
+
+    /// The monotonic time at which to request the abort of a producer's open transaction.
+    private final SortedMap<Long, Long> abortTimesMs = new TreeMap<>();
+
+    /// The transactional commits that have stopped waiting. Their own transaction may have ended
+    /// meanwhile, so the participant must admit them again.
+    private final List<Write> resumed = new ArrayList<>();
+
+    private CoordinatorTimestamp time;
+
+    GroupTransactions(
+            TopicIdPartition partition, int leaderEpoch, Groups groups, CoordinatorTimestamp time) {
+        this.groups = groups;
+        this.time = time;
+        this.participant = new TransactionParticipant<>(partition, leaderEpoch, this);
+    }
+
+    /// Continues the transactions that have pending offsets in the replayed log.
+    void recover(SortedMap<String, Group> loaded) {
+        var open = new TreeSet<ProducerIdentity>();
+        loaded.forEach(
+                (name, group) -> {
+                    for (var pending : group.transactionalOffsets().all()) {
+                        open.add(pending.producer());
+                        index(pending.producerId(), name);
+                    }
+                });
+        participant.recover(open, time.nowMs());
+    }
+
+    /// Handles an event: passes it to the participant or its group, or delays it.
+    void handle(Input input, CoordinatorTimestamp now) {
+        time = now;
+        switch (input.event()) {
+            case GroupEvent.MessageReceived(var message) ->
+                    participant.onMessage(message, now.nowMs());
+            case GroupEvent.TransactionalCommit commit ->
+                    admit(new Write(input.group(), commit, true));
+            default -> {
+                delayed.takeBefore(input).forEach(this::resume);
+                if (!delayIfBlocked(input)) {
+                    groups.apply(input, now);
+                }
+            }
+        }
+        resumeExpired();
+    }
+
+    private void admit(Write write) {
+        var commit = write.commit();
+        if (TransactionalProducerIds.contains(commit.producer().producerId())) {
+            participant.onWrite(write, commit.transactionalId(), commit.producer(), time.nowMs());
+        } else {
+            reject(write, TransactionRejection.UNKNOWN_PRODUCER);
+        }
+    }
+
+    private boolean delayIfBlocked(Input input) {
+        var group = groups.find(input.group());
+        if (group == null || (!group.hasPendingOffsets() && delayed.isEmpty())) {
+            return false;
+        }
+        var offsets = group.transactionalOffsets();
+        var blocking = offsets.blocking(input.event());
+        if (blocking.isEmpty() && !delayed.hasEarlierCommit(input)) {
+            return false;
+        }
+        // Two transactions with an offset for one partition have processed the same records.
+        boolean isConflict = input.event() instanceof GroupEvent.TransactionalCommit;
+        for (var pending : blocking) {
+            if (offsets.isMemberGone(pending) || (isConflict && pending.memberId().isEmpty())) {
+                scheduleAbort(pending);
+            }
+        }
+        delayed.add(input, time.nowMs());
+        return true;
+    }
+
+    private void scheduleAbort(PendingOffset pending) {
+        abortTimesMs.putIfAbsent(pending.producerId(), time.nowMs() + ABORT_DELAY_MS);
+    }
+
+    private void resume(Input input) {
+        if (input.event() instanceof GroupEvent.TransactionalCommit commit) {
+            resumed.add(new Write(input.group(), commit, false));
+        } else {
+            groups.apply(input, time);
+        }
+    }
+
+    private void resumeExpired() {
+        if (!delayed.isEmpty()) {
+            delayed.takeExpired(time.nowMs()).forEach(this::resume);
+        }
+        while (!resumed.isEmpty()) {
+            admit(resumed.removeFirst());
+        }
+    }
+
+    /// Looks for pending offsets whose member is gone. Called after a group was reconciled.
+    void onReconciled(Group group, CoordinatorTimestamp now) {
+        time = now;
+        var offsets = group.transactionalOffsets();
+        for (var pending : offsets.all()) {
+            if (pending.isStreamMember() && offsets.isMemberGone(pending)) {
+                participant.requestAbort(pending.producerId(), now.nowMs());
+            }
+        }
+        offsets.blockingAssignment().forEach(this::scheduleAbort);
+    }
+
+    /// Repeats queries, requests the aborts that are due, and ends waits that have lasted too long.
+    void tick(CoordinatorTimestamp now) {
+        time = now;
+        for (var entry : abortTimesMs.entrySet()) {
+            if (entry.getValue() <= now.nowMs()) {
+                participant.requestAbort(entry.getKey(), now.nowMs());
+                // The participant repeats the request until the transaction ends.
+                entry.setValue(Long.MAX_VALUE);
+            }
+        }
+        participant.tick(now.nowMs());
+        resumeExpired();
+    }
+
+    /// Returns the monotonic time at which a [#tick] is next needed, or [Long#MAX_VALUE] if never.
+    long deadlineMs() {
+        long deadlineMs = Math.min(participant.deadlineMs(), delayed.deadlineMs());
+        return abortTimesMs.values().stream().reduce(deadlineMs, Math::min);
+    }
+
+    @Override
+    public boolean write(Write write) {
+        var input = new Input(write.group(), write.commit());
+        if (write.mayWait() && delayIfBlocked(input)) {
+            return false;
+        }
+        groups.apply(input, time);
+        long producerId = write.commit().producer().producerId();
+        var group = groups.find(write.group());
+        boolean isPending =
+                group != null
+                        && group.transactionalOffsets().all().stream()
+                                .anyMatch(pending -> pending.producerId() == producerId);
+        if (isPending) {
+            index(producerId, write.group());
+        }
+        return isPending;
+    }
+
+    private void index(long producerId, String group) {
+        groupsByProducer.computeIfAbsent(producerId, _ -> new TreeSet<>()).add(group);
+    }
+
+    @Override
+    public void reject(Write write, TransactionRejection reason) {
+        groups.result()
+                .addEffect(new GroupEffect.TransactionRejected(write.commit().callId(), reason));
+    }
+
+    @Override
+    public void end(ProducerIdentity next, boolean isCommitted) {
+        long producerId = next.producerId();
+        abortTimesMs.remove(producerId);
+        var names = Objects.requireNonNull(groupsByProducer.remove(producerId));
+        names.forEach(name -> groups.endTransaction(name, producerId, isCommitted, time.wallMs()));
+        // Otherwise a prefix of the log could have pending offsets of this transaction and of the
+        // producer's next one, which would then share one outcome.
+        groups.result().keepOrder();
+        // The participant admits the producer's next offsets as soon as this method returns.
+        for (var name : names) {
+            var offsets = Objects.requireNonNull(groups.find(name)).transactionalOffsets();
+            delayed.takeReady(name, event -> !offsets.blocking(event).isEmpty())
+                    .forEach(this::resume);
+        }
+    }
+
+    @Override
+    public void send(TransactionMessage.Query query) {
+        groups.result().addEffect(new GroupEffect.SendMessage(query));
+    }
+
+    @Override
+    public void sendWhenCommitted(TransactionMessage.Acknowledgement acknowledgement) {
+        groups.result().addEffect(new GroupEffect.SendMessage(acknowledgement));
+    }
+}

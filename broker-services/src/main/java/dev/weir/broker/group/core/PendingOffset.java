@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.group.core;
+
+import dev.weir.replica.core.ProducerIdentity;
+
+/// An offset that a transaction has sent for one partition. It becomes the committed offset if the
+/// transaction commits, and is discarded if it aborts.
+///
+/// @param offset its `committedAtMs` is the time of the request
+/// @param memberId the member that consumed the records; empty if the request named none
+/// @param isStreamMember whether that member holds a stream open instead of sending heartbeats
+public record PendingOffset(
+        ProducerIdentity producer,
+        CommittedOffset offset,
+        String memberId,
+        boolean isStreamMember) {
+
+    /// Returns the id of the transaction's producer.
+    public long producerId() {
+        return producer.producerId();
+    }
+}

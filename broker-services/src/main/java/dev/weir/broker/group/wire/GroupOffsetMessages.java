@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.group.wire;
+
+import dev.weir.api.internal.v1.CommitInTransactionRequest;
+import dev.weir.api.v1.FetchOffsetsResponse;
+import dev.weir.broker.group.GroupOffsetService.FetchedOffset;
+import dev.weir.broker.group.TransactionalOffsetCommit;
+import dev.weir.broker.group.core.CommittedOffset;
+import dev.weir.broker.net.TopicRefs;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.replica.core.ProducerIdentity;
+
+import java.util.List;
+import java.util.Map;
+
+/// Converts the protobuf messages that fetch stable offsets and forward transactional commits.
+public final class GroupOffsetMessages {
+
+    private GroupOffsetMessages() {}
+
+    static CommitInTransactionRequest toMessage(
+            TransactionalOffsetCommit commit, Map<TopicIdPartition, CommittedOffset> offsets) {
+        var request =
+                CommitInTransactionRequest.newBuilder()
+                        .setTransactionalId(commit.transactionalId())
+                        .setProducerId(commit.producer().producerId())
+                        .setProducerEpoch(commit.producer().epoch())
+                        .setGroup(commit.group())
+                        .setMemberId(commit.member().memberId())
+                        .setMemberEpoch(commit.member().generation());
+        offsets.forEach(
+                (id, offset) ->
+                        request.addOffsets(
+                                GroupMembershipMessages.offset(
+                                        TopicRefs.ref(id.topicId()), id.partition(), offset)));
+        return request.build();
+    }
+
+    /// Converts a commit that another node has forwarded.
+    public static TransactionalOffsetCommit fromMessage(CommitInTransactionRequest request) {
+        return new TransactionalOffsetCommit(
+                request.getTransactionalId(),
+                new ProducerIdentity(request.getProducerId(), (short) request.getProducerEpoch()),
+                request.getGroup(),
+                TransactionalOffsetCommit.member(request.getMemberId(), request.getMemberEpoch()),
+                GroupMembershipMessages.offsets(request.getOffsetsList()));
+    }
+
+    public static FetchOffsetsResponse toResponse(List<FetchedOffset> offsets) {
+        var response = FetchOffsetsResponse.newBuilder();
+        for (var each : offsets) {
+            response.addOffsetsBuilder()
+                    .setTopic(each.topic())
+                    .setTopicId(TopicRefs.bytes(each.partition().topicId()))
+                    .setPartition(each.partition().partition())
+                    .setOffset(each.offset())
+                    .setMetadata(each.metadata());
+        }
+        return response.build();
+    }
+
+    static List<FetchedOffset> fromMessage(FetchOffsetsResponse response) {
+        return response.getOffsetsList().stream()
+                .map(
+                        each ->
+                                new FetchedOffset(
+                                        each.getTopic(),
+                                        new TopicIdPartition(
+                                                TopicRefs.id(each.getTopicId()),
+                                                each.getPartition()),
+                                        each.getOffset(),
+                                        each.getMetadata()))
+                .toList();
+    }
+}
