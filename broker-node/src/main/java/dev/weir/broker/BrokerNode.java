@@ -47,13 +47,13 @@ import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.authn.AuthenticationService;
 import dev.weir.broker.tls.CertificateMonitor;
 import dev.weir.broker.tls.NodeTls;
+import dev.weir.broker.transaction.TransactionService;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.timing.PauseDetector;
 import dev.weir.replica.CatchUpThrottles;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PartitionDependencies;
-import dev.weir.replica.TransactionChannel;
 import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.DataDirectory;
 import dev.weir.replica.storage.DirectoryDependencies;
@@ -116,6 +116,7 @@ public final class BrokerNode implements AutoCloseable {
     private final NodeMetrics metrics = new NodeMetrics();
     private final AppliedOffsetTracker assignedOffset = new AppliedOffsetTracker();
     private final NodeProblemRegistry problems = new NodeProblemRegistry();
+    private final DeferredTransactionChannel transactionChannel = new DeferredTransactionChannel();
     private final GcMonitor gc = new GcMonitor();
     private final ShutdownSequence shutdown = new ShutdownSequence();
     private final ServiceWiring.Budgets budgets;
@@ -206,6 +207,11 @@ public final class BrokerNode implements AutoCloseable {
         return required(eventLoops);
     }
 
+    /// Returns the transaction service, for tests that call it without a protocol adapter.
+    TransactionService transactions() {
+        return required(services).transactions();
+    }
+
     /// Returns all metrics in the Prometheus text format.
     public String scrapeMetrics() {
         return metrics.scrape();
@@ -247,7 +253,7 @@ public final class BrokerNode implements AutoCloseable {
                 new PartitionDependencies(
                         links,
                         requests,
-                        TransactionChannel.NONE,
+                        transactionChannel,
                         throttles,
                         this::onReplicationBytesHeld);
         var data =
@@ -299,6 +305,7 @@ public final class BrokerNode implements AutoCloseable {
                         peerChannels(metadata.channels(), replication),
                         stallMonitor);
         shutdown.add(Component.SERVICES, services::close);
+        transactionChannel.connect(services.transactionChannel());
         audit.start(services.auditWriter());
         metrics.count(NodeMetric.AUDIT_DROPPED, audit::droppedEvents);
         NodeGauges.registerBudgets(metrics, services.budgets());
@@ -463,7 +470,7 @@ public final class BrokerNode implements AutoCloseable {
                         ComponentConfigs.groups(config),
                         groupMemory,
                         data.clock()::mayExpire,
-                        TransactionChannel.NONE);
+                        transactionChannel);
         shutdown.add(Component.GROUPS, groups::close);
         var identity =
                 new ServerIdentity(
@@ -502,6 +509,13 @@ public final class BrokerNode implements AutoCloseable {
             public Optional<Channel> channelTo(int nodeId) {
                 return channels.internal(nodeId, NodeChannels.Purpose.FORWARD)
                         .map(Channel.class::cast);
+            }
+
+            @Override
+            public PeerChannels forTransactions() {
+                return nodeId ->
+                        channels.internal(nodeId, NodeChannels.Purpose.TRANSACTIONS)
+                                .map(Channel.class::cast);
             }
 
             @Override

@@ -10,6 +10,7 @@ import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.ResponseMemoryLimiter;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.replica.core.ReplicationLane;
+import dev.weir.replica.core.TransactionalProducerIds;
 
 /// Derives the memory limits of a node from `in.flight.memory.percent`.
 ///
@@ -42,6 +43,12 @@ record MemoryLimits(long clientBytes, long forwardedBytes, long laneBytes) {
     /// over the groups of two failed nodes.
     static GroupMemoryBudget forGroups() {
         return new GroupMemoryBudget(Runtime.getRuntime().maxMemory() / 8);
+    }
+
+    /// Returns the limit for the transactional ids of one partition of `__transaction_state`. All
+    /// partitions together may use an eighth of the heap, so that one node can coordinate them all.
+    static long transactionShardBytes() {
+        return Runtime.getRuntime().maxMemory() / 8 / TransactionalProducerIds.SHARD_COUNT;
     }
 
     /// Creates the budgets of the client listener.

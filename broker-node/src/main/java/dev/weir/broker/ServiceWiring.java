@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.api.v1.TransactionServiceGrpc;
 import dev.weir.broker.admin.AdminServices;
 import dev.weir.broker.admin.CommandSubmitter;
 import dev.weir.broker.admin.EffectiveConfigs;
@@ -32,6 +33,7 @@ import dev.weir.broker.grpc.admin.InternalAdminGrpcHandler;
 import dev.weir.broker.grpc.admin.MetadataGrpcHandler;
 import dev.weir.broker.grpc.admin.ReassignmentGrpcHandler;
 import dev.weir.broker.grpc.admin.SecurityGrpcHandler;
+import dev.weir.broker.grpc.admin.TransactionAdminGrpcHandler;
 import dev.weir.broker.grpc.fetch.FetchGrpcHandler;
 import dev.weir.broker.grpc.group.ConsumeStreamFactory;
 import dev.weir.broker.grpc.group.GroupGrpcHandler;
@@ -77,10 +79,12 @@ import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.status.ClusterStatusService;
 import dev.weir.broker.status.OutageStartTracker;
+import dev.weir.broker.transaction.TransactionService;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.metadata.watch.ImageSubscription;
+import dev.weir.replica.TransactionChannel;
 import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.PartitionRegistry;
 
@@ -142,6 +146,7 @@ public final class ServiceWiring implements AutoCloseable {
     private final KafkaAdapterFactory kafkaFactory;
     private final NodeMetrics metrics;
     private final AuditTopic auditTopic;
+    private final TransactionWiring transactions;
 
     /// The node components that the services depend on.
     ///
@@ -234,6 +239,12 @@ public final class ServiceWiring implements AutoCloseable {
         peers = new PeerClient(dependencies.peers());
         router = new LeaderRouter(nodeId, resolver::leader, LeaderRouter.Scheduler.of(timers));
         offsets = new OffsetLookupService(resolver, router, peers);
+        transactions = new TransactionWiring(dependencies, router, peers);
+        internalServices.add(transactions.internalService(resources));
+        services.add(
+                TransactionServiceGrpc.bindService(
+                        new TransactionAdminGrpcHandler(
+                                transactions.service(), calls("transaction"))));
         partitionCounts = new PartitionCountNotifier(dependencies.metadata()::image, watchers);
         subscribe(partitionCounts);
 
@@ -509,6 +520,14 @@ public final class ServiceWiring implements AutoCloseable {
         return new AuditRecorder.Writer(auditTopic::append, LeaderRouter.Scheduler.of(timers));
     }
 
+    TransactionService transactions() {
+        return transactions.service();
+    }
+
+    TransactionChannel transactionChannel() {
+        return transactions.channel();
+    }
+
     AccessControl access() {
         return access;
     }
@@ -529,6 +548,7 @@ public final class ServiceWiring implements AutoCloseable {
     @Override
     public void close() {
         inProcessServer.close();
+        transactions.close();
         subscriptions.forEach(ImageSubscription::close);
         timers.close();
         workers.shutdown();

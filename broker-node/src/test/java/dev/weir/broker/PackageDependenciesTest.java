@@ -63,6 +63,8 @@ class PackageDependenciesTest {
                     "fetch: error limits metrics net routing security GRPC",
                     "admin: config error limits metadata metrics net problem routing security GRPC",
                     "group: coordinator error limits metadata net routing security GRPC",
+                    "transaction: coordinator error limits metadata metrics net problem routing"
+                        + " security GRPC",
                     "catalog: admin coordinator error group limits metadata net security GRPC",
                     "gateway: coordinator error group limits metrics net routing security",
                     "resend: error fetch",
@@ -75,7 +77,7 @@ class PackageDependenciesTest {
                     // Protocol adapters.
                     "grpc: admin audit catalog config coordinator error explain fetch group health"
                             + " limits metadata metrics net problem produce reassignment routing"
-                            + " security status tls GRPC",
+                            + " security status tls transaction GRPC",
                     "console: catalog error fetch limits metadata metrics net resend security tls"
                             + " GRPC",
                     "kafka: admin catalog config coordinator error explain fetch gateway group"

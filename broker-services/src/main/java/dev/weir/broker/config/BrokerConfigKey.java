@@ -480,6 +480,24 @@ public record BrokerConfigKey<T>(
                         + " its connection is closed and the partitions of its group members are"
                         + " reassigned. It is also how long a static member may be disconnected"
                         + " without losing its partitions. Use the same value on every node.");
+    public static final BrokerConfigKey<Integer> TRANSACTION_MAX_TIMEOUT_MS =
+            optional(
+                    "transaction.max.timeout.ms",
+                    ConfigValueType.integer(1_000, Integer.MAX_VALUE),
+                    "ms",
+                    "3600000",
+                    "The longest transaction timeout that a producer may request. An abandoned"
+                        + " transaction can hold up readers of committed records for that long. Use"
+                        + " the same value on every node.");
+    public static final BrokerConfigKey<Long> TRANSACTIONAL_ID_EXPIRATION_MS =
+            optional(
+                    "transactional.id.expiration.ms",
+                    ConfigValueType.longInteger(1_000, Integer.MAX_VALUE),
+                    "ms",
+                    "604800000",
+                    "How long the transaction coordinator keeps a transactional id that is not"
+                        + " used. Its producer must then initialize it again. Use the same value on"
+                        + " every node.");
     public static final BrokerConfigKey<Integer> MESSAGE_MAX_BYTES =
             optional(
                     "message.max.bytes",

@@ -64,6 +64,20 @@ public record CoordinatorRouter(
                                                         () -> new ApiException(unknown.get()))));
     }
 
+    /// Like [#targetOfExisting(String, Supplier)], for a partition index.
+    public CompletableFuture<RouteTarget> targetOfExisting(
+            int partition, Supplier<ApiError> unknown) {
+        return imageWithTopic(true)
+                .thenApply(
+                        image ->
+                                topic.find(image)
+                                        .orElseThrow(() -> new ApiException(unknown.get())))
+                .thenApply(
+                        found ->
+                                RouteTarget.of(
+                                        ResolvedTopic.of(found), partition, OptionalInt.empty()));
+    }
+
     /// Returns the node id of the key's coordinator, creating the topic if necessary.
     ///
     /// @return empty while the key's partition has no leader; fails like [#target]
@@ -104,6 +118,14 @@ public record CoordinatorRouter(
     /// the requester ignores older metadata.
     public ApiError withLeaderEpoch(ApiError error, String key) {
         return state(key).map(state -> error.with("epoch", state.leaderEpoch())).orElse(error);
+    }
+
+    /// Like [#withLeaderEpoch(ApiError, String)], for a partition index.
+    public ApiError withLeaderEpoch(ApiError error, int partition) {
+        var partitions = topic.partitions(metadata.image());
+        return partition < partitions.size()
+                ? error.with("epoch", partitions.get(partition).leaderEpoch())
+                : error;
     }
 
     /// Returns the state of the key's partition, or empty if the topic does not exist.

@@ -56,8 +56,13 @@ public record CoordinatorTopic(String name, int partitionCount, Map<String, Stri
 
     /// Returns the partition that stores `key`, chosen by its Murmur2 hash.
     public static TopicIdPartition partitionOf(String key, TopicImage topic) {
-        int hash = Murmur2.hash(key.getBytes(StandardCharsets.UTF_8)) & Integer.MAX_VALUE;
-        return new TopicIdPartition(topic.topicId(), hash % topic.partitions().size());
+        return new TopicIdPartition(topic.topicId(), partitionOf(key, topic.partitions().size()));
+    }
+
+    /// Returns the index of the partition that stores `key`.
+    public static int partitionOf(String key, int partitionCount) {
+        return (Murmur2.hash(key.getBytes(StandardCharsets.UTF_8)) & Integer.MAX_VALUE)
+                % partitionCount;
     }
 
     /// Returns the command that creates the topic.

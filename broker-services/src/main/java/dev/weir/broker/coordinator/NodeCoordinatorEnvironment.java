@@ -80,6 +80,11 @@ public final class NodeCoordinatorEnvironment implements CoordinatorEnvironment,
         return partitions.find(id);
     }
 
+    /// Returns the number of tasks and timers that have not run yet.
+    public int queuedTasks() {
+        return executor.getQueue().size();
+    }
+
     /// Stops the thread after the tasks that are already due. Later tasks are discarded.
     @Override
     public void close() {

@@ -152,7 +152,8 @@ public record GroupRouter(
         return routes().withLeaderEpoch(GroupApiErrors.notCoordinator(group), group);
     }
 
-    CoordinatorRouter routes() {
+    /// Returns the router of the offsets topic.
+    public CoordinatorRouter routes() {
         return new CoordinatorRouter(OFFSETS_TOPIC, metadata, leaders);
     }
 

@@ -57,7 +57,10 @@ public final class NodeChannels implements AutoCloseable {
         /// all other connections.
         HEARTBEAT,
         /// Client requests that are forwarded to another node.
-        FORWARD
+        FORWARD,
+
+        /// Messages between transaction coordinators and participants, which readers wait for.
+        TRANSACTIONS
     }
 
     private record Key(int nodeId, Purpose purpose) {}

@@ -20,6 +20,11 @@ public interface PeerChannels {
     /// metadata. Look it up for each call.
     Optional<Channel> channelTo(int nodeId);
 
+    /// Returns the channels for transaction messages, which must not wait behind forwarded records.
+    default PeerChannels forTransactions() {
+        return this;
+    }
+
     /// Returns the encryption for other connections to internal listeners, or null for plaintext.
     default @Nullable PeerEncryption encryption() {
         return null;

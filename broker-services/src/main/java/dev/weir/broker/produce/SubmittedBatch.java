@@ -67,7 +67,12 @@ final class SubmittedBatch implements ProduceListener {
 
     ProduceParams params(ByteBuffer bytes, OptionalInt epoch) {
         return new ProduceParams(
-                bytes, options.acks(), epoch, options.deadlineMs(), options.keepsOffsets());
+                bytes,
+                options.acks(),
+                epoch,
+                options.deadlineMs(),
+                options.keepsOffsets(),
+                options.transactionalId());
     }
 
     @Override

@@ -9,6 +9,7 @@ import dev.weir.broker.error.TopicErrors;
 import dev.weir.broker.security.Authorizer.Action;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Authorizer.Resource;
+import dev.weir.broker.security.core.TransactionalIds;
 import dev.weir.broker.security.core.Visibility;
 import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
@@ -106,10 +107,25 @@ public final class AccessControl {
     }
 
     /// Checks that the caller may perform `operation` on a transactional id, which need not exist.
+    /// An id that was generated for a group is authorized by that group, with `READ` in place of
+    /// `WRITE`.
     ///
     /// @throws ApiException `ACL_DENIED` if not
     public void requireTransactionalId(RequestContext caller, Operation operation, String id) {
-        require(caller, operation, new Resource.TransactionalId(id));
+        var resource = resourceOfTransactionalId(id);
+        boolean isGroupWrite = resource instanceof Resource.Group && operation == Operation.WRITE;
+        require(caller, isGroupWrite ? Operation.READ : operation, resource);
+    }
+
+    /// Returns whether the caller may describe the transactional id.
+    public boolean mayDescribeTransactionalId(RequestContext caller, String id) {
+        return allows(caller, Operation.DESCRIBE, resourceOfTransactionalId(id));
+    }
+
+    private static Resource resourceOfTransactionalId(String id) {
+        return TransactionalIds.groupOf(id)
+                .<Resource>map(Resource.Group::new)
+                .orElseGet(() -> new Resource.TransactionalId(id));
     }
 
     /// Checks that the caller may perform `operation` on `resource`, which need not exist.

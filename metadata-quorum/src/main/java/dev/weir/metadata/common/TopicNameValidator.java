@@ -14,10 +14,17 @@ public final class TopicNameValidator {
     /// The internal topic that stores the audit log.
     public static final String AUDIT_TOPIC = "__weir_audit";
 
+    /// The internal topic that stores the state of the transaction coordinators.
+    public static final String TRANSACTION_STATE_TOPIC = "__transaction_state";
+
     /// The audit log and the topics that Kafka clients also treat as internal. Other names may
     /// start with `__`, because connectors create such topics.
     private static final Set<String> INTERNAL =
-            Set.of("__consumer_offsets", "__transaction_state", "__share_group_state", AUDIT_TOPIC);
+            Set.of(
+                    "__consumer_offsets",
+                    TRANSACTION_STATE_TOPIC,
+                    "__share_group_state",
+                    AUDIT_TOPIC);
 
     private TopicNameValidator() {}
 

@@ -28,10 +28,7 @@ record ListPage<T>(List<T> items, String nextToken) {
     /// @param key returns the message that identifies an item's position in the list
     static <T> ListPage<T> of(
             Stream<T> remaining, int requestedSize, Function<T, MessageLite> key) {
-        if (requestedSize < 0) {
-            throw new ApiException(ApiError.badField("page_size", "must not be negative"));
-        }
-        int size = requestedSize == 0 ? MAX_ITEMS : Math.min(requestedSize, MAX_ITEMS);
+        int size = size(requestedSize);
         var items = remaining.limit(size + 1L).toList();
         return items.size() <= size
                 ? new ListPage<>(items, "")
@@ -39,6 +36,14 @@ record ListPage<T>(List<T> items, String nextToken) {
                         items.subList(0, size),
                         Base64.getUrlEncoder()
                                 .encodeToString(key.apply(items.get(size - 1)).toByteArray()));
+    }
+
+    /// Returns the number of items on a full page for a request's `page_size`.
+    static int size(int requestedSize) {
+        if (requestedSize < 0) {
+            throw new ApiException(ApiError.badField("page_size", "must not be negative"));
+        }
+        return requestedSize == 0 ? MAX_ITEMS : Math.min(requestedSize, MAX_ITEMS);
     }
 
     /// Returns the key in a request's `page_token`, or empty for the first page.

@@ -56,6 +56,10 @@ public enum HealthCode {
     GROUP_LAGGING,
     GROUP_WITHOUT_MEMBERS,
 
+    // Transactions.
+    TRANSACTION_LONG_OPEN,
+    TRANSACTIONAL_IDS_AT_LIMIT,
+
     /// A problem that a newer node reports with a code that this version does not know.
     OTHER;
 

@@ -18,6 +18,10 @@ import java.util.SequencedMap;
 ///
 /// Not thread-safe: used only on the coordinator thread.
 final class ShardContext {
+    /// Bounds the messages that accumulate while the shard cannot commit. The protocol repeats
+    /// those that are dropped.
+    static final int MAX_WAITING_EFFECTS = 20_000;
+
     private record Output(List<TransactionRecord> records, List<TransactionEffect> effects)
             implements CoordinatorShard.Result<TransactionEffect, TransactionRecord> {
         @Override
@@ -89,7 +93,9 @@ final class ShardContext {
     }
 
     void emit(TransactionEffect effect) {
-        effects.add(effect);
+        if (effects.size() < MAX_WAITING_EFFECTS || !(effect instanceof TransactionEffect.Send)) {
+            effects.add(effect);
+        }
     }
 
     void respond(long callId, TransactionResult result) {

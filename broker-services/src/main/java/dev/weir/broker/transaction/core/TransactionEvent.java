@@ -73,7 +73,8 @@ public sealed interface TransactionEvent {
     /// Aborts the open transaction without its application, which learns of it with its next
     /// request and may continue.
     ///
-    /// Results: `Done`, also if there was nothing to abort; `UnknownProducer`.
+    /// Results: `Aborted` if an operator's request ended a transaction, and otherwise `Done`;
+    /// `UnknownProducer`.
     ///
     /// @param identity if present, the transaction is aborted only if this is the current identity
     /// @param cause [DecisionCause#OPERATOR] or [DecisionCause#DISCONNECTED]

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.transaction.core;
 
+import dev.weir.broker.security.core.TransactionalIds;
+
 /// The limits of a transaction coordinator.
 ///
 /// @param idExpirationMs the time after its last use, or after its timeout if that is longer, at

@@ -11,16 +11,19 @@ import dev.weir.replica.core.TransactionRejection;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /// The deterministic state machine for all transactional ids in one partition of
@@ -49,7 +52,7 @@ public final class TransactionShard
     }
 
     private final ShardContext context;
-    private final SortedMap<String, Entry> byTransactionalId = new TreeMap<>();
+    private final NavigableMap<String, Entry> byTransactionalId = new TreeMap<>();
     private final Map<Long, Entry> byProducerId = new HashMap<>();
     private final SortedSet<Entry> byDeadline =
             new TreeSet<>(
@@ -145,14 +148,13 @@ public final class TransactionShard
 
     private void onRequest(TransactionEvent.Request request) {
         var entry = byTransactionalId.get(request.transactionalId());
-        long maxBytes = context.settings().maxShardBytes();
         if (entry != null) {
             update(entry, coordinator -> coordinator.handle(request));
         } else if (request instanceof TransactionEvent.Describe) {
             context.respond(request.callId(), new TransactionResult.UnknownProducer());
         } else if (!(request instanceof TransactionEvent.Init init)) {
             context.respondProven(request.callId(), new TransactionResult.UnknownProducer());
-        } else if (context.usedBytes() >= maxBytes - maxBytes / 4) {
+        } else if (isFull()) {
             context.respond(
                     init.callId(),
                     new TransactionResult.Overloaded("memory for transactional ids"));
@@ -244,6 +246,45 @@ public final class TransactionShard
         return byTransactionalId.values().stream()
                 .map(entry -> entry.coordinator.snapshot())
                 .toList();
+    }
+
+    /// Returns the snapshots of the first `maxCount` ids after `afterId` that match `filter`.
+    public List<TransactionSnapshot> snapshotsAfter(
+            String afterId, int maxCount, Predicate<TransactionSnapshot> filter) {
+        var found = new ArrayList<TransactionSnapshot>();
+        var entries = byTransactionalId.tailMap(afterId, false).values().iterator();
+        while (found.size() < maxCount && entries.hasNext()) {
+            var snapshot = entries.next().coordinator.snapshot();
+            if (filter.test(snapshot)) {
+                found.add(snapshot);
+            }
+        }
+        return found;
+    }
+
+    /// Returns the totals over all transactional ids.
+    public TransactionStatistics statistics() {
+        int openCount = 0;
+        int endingCount = 0;
+        long oldestOpenSinceMs = Long.MAX_VALUE;
+        for (var entry : byTransactionalId.values()) {
+            var openSinceMs = entry.coordinator.openSinceMs();
+            openCount += openSinceMs.isPresent() ? 1 : 0;
+            endingCount += entry.coordinator.state().outcomes().isEmpty() ? 0 : 1;
+            oldestOpenSinceMs = Math.min(oldestOpenSinceMs, openSinceMs.orElse(Long.MAX_VALUE));
+        }
+        return new TransactionStatistics(
+                byTransactionalId.size(),
+                openCount,
+                endingCount,
+                oldestOpenSinceMs,
+                usedBytes(),
+                isFull());
+    }
+
+    private boolean isFull() {
+        long maxBytes = context.settings().maxShardBytes();
+        return context.usedBytes() >= maxBytes - maxBytes / 4;
     }
 
     /// Returns the estimated heap usage, in bytes.

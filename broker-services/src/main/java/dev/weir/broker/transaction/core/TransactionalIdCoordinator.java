@@ -102,6 +102,10 @@ final class TransactionalIdCoordinator {
         return state;
     }
 
+    OptionalLong openSinceMs() {
+        return openSinceMs;
+    }
+
     TransactionSnapshot snapshot() {
         var all = participants.all();
         var unacknowledged =
@@ -291,10 +295,15 @@ final class TransactionalIdCoordinator {
         // An unused id may belong to a legacy client, which a new epoch would fence. After a
         // disconnect, however, the first write may still be on its way.
         boolean isUnused = state.phase() == Phase.UNUSED && abort.cause() == DecisionCause.OPERATOR;
+        long decisionCount = state.decisionCount();
         if (!isUnused && abort.identity().orElse(state.identity()).equals(state.identity())) {
             abort(abort.cause());
         }
-        context.respondProven(abort.callId(), new TransactionResult.Done());
+        boolean isReported =
+                abort.cause() == DecisionCause.OPERATOR && state.decisionCount() > decisionCount;
+        context.respondProven(
+                abort.callId(),
+                isReported ? new TransactionResult.Aborted() : new TransactionResult.Done());
     }
 
     // ---- participants

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.transaction.core;
+package dev.weir.broker.security.core;
 
 import java.util.Optional;
 

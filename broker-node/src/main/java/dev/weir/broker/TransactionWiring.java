@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.coordinator.CoordinatorRouter;
+import dev.weir.broker.coordinator.NodeCoordinatorEnvironment;
+import dev.weir.broker.group.GroupCoordinator;
+import dev.weir.broker.grpc.UnaryCallExecutor;
+import dev.weir.broker.grpc.admin.TransactionCoordinatorGrpcHandler;
+import dev.weir.broker.limits.RequestResources;
+import dev.weir.broker.net.PeerClient;
+import dev.weir.broker.routing.LeaderRouter;
+import dev.weir.broker.transaction.LocalTransactionService;
+import dev.weir.broker.transaction.TransactionCoordinator;
+import dev.weir.broker.transaction.TransactionMessageRouter;
+import dev.weir.broker.transaction.TransactionMonitor;
+import dev.weir.broker.transaction.TransactionService;
+import dev.weir.broker.transaction.core.TransactionSettings;
+import dev.weir.broker.transaction.wire.TransactionLinks;
+import dev.weir.mailbox.StreamTimer;
+import dev.weir.metadata.watch.ImageSubscription;
+import dev.weir.replica.TransactionChannel;
+import dev.weir.replica.core.TransactionMessage;
+
+import io.grpc.ServerServiceDefinition;
+
+import java.util.List;
+
+/// Creates a node's transaction coordinator, the transport of its messages, and the transaction
+/// service. Nothing runs until `__transaction_state` exists.
+final class TransactionWiring implements AutoCloseable {
+
+    private final TransactionLinks links;
+    private final TransactionCoordinator coordinator;
+    private final TransactionMessageRouter messages;
+    private final TransactionService service;
+    private final ImageSubscription subscription;
+
+    TransactionWiring(
+            ServiceWiring.Dependencies dependencies, LeaderRouter leaders, PeerClient peers) {
+        int nodeId = leaders.nodeId();
+        var config = dependencies.config();
+        var metadata = dependencies.metadata();
+        var storage = dependencies.storage();
+        var offsetsTopic = GroupCoordinator.OFFSETS_TOPIC;
+        links =
+                new TransactionLinks(
+                        nodeId,
+                        new PeerClient(dependencies.peers().forTransactions()),
+                        StreamTimer::nowMs);
+        coordinator =
+                new TransactionCoordinator(
+                        nodeId,
+                        metadata::image,
+                        () ->
+                                new NodeCoordinatorEnvironment(
+                                        "transactions",
+                                        metadata,
+                                        dependencies.partitions(),
+                                        storage.clock()::mayExpire),
+                        new TransactionSettings(
+                                config.get(BrokerConfigKey.TRANSACTIONAL_ID_EXPIRATION_MS),
+                                TransactionSettings.MAX_EPOCH,
+                                MemoryLimits.transactionShardBytes()),
+                        this::sendToParticipants,
+                        new TransactionMonitor(dependencies.metrics(), dependencies.problems()));
+        var recipients =
+                new TransactionMessageRouter.Recipients(
+                        coordinator::onMessage,
+                        offsetsTopic,
+                        dependencies.groups()::onTransactionMessage,
+                        dependencies.partitions());
+        messages = new TransactionMessageRouter(nodeId, metadata::image, links, recipients);
+        var routes = new CoordinatorRouter(TransactionCoordinator.STATE_TOPIC, metadata, leaders);
+        var local =
+                new LocalTransactionService(
+                        coordinator,
+                        routes,
+                        new CoordinatorRouter(offsetsTopic, metadata, leaders),
+                        dependencies.access(),
+                        config.get(BrokerConfigKey.TRANSACTION_MAX_TIMEOUT_MS));
+        service =
+                new TransactionService(
+                        local,
+                        routes,
+                        peers,
+                        dependencies.access(),
+                        storage.startupState().incarnation());
+        subscription = metadata.subscribe(coordinator);
+    }
+
+    private void sendToParticipants(List<TransactionMessage.ToParticipant> outgoing) {
+        messages.sendAll(outgoing);
+    }
+
+    TransactionService service() {
+        return service;
+    }
+
+    /// Returns the channel from this node's participants to the coordinators.
+    TransactionChannel channel() {
+        return messages;
+    }
+
+    /// Returns the gRPC service of the internal listener.
+    ServerServiceDefinition internalService(RequestResources resources) {
+        var calls = new UnaryCallExecutor("transaction", Runnable::run, resources);
+        return new TransactionCoordinatorGrpcHandler(service.local(), messages, calls)
+                .bindService();
+    }
+
+    @Override
+    public void close() {
+        subscription.close();
+        coordinator.close();
+        links.close();
+    }
+}

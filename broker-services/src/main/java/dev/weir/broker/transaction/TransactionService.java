@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.transaction;
+
+import dev.weir.broker.coordinator.CoordinatorRouter;
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.net.PeerClient;
+import dev.weir.broker.routing.LeaderRequest;
+import dev.weir.broker.routing.LeaderRequest.Retry;
+import dev.weir.broker.security.AccessControl;
+import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.transaction.core.DecisionCause;
+import dev.weir.broker.transaction.core.TransactionResult;
+import dev.weir.broker.transaction.wire.RemoteTransactionClient;
+import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.TransactionalProducerIds;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/// Handles the transaction requests that can be made on any node. It finds the coordinator, and
+/// retries while that changes. Both nodes authorize a forwarded request.
+///
+/// Thread-safe; never blocks or throws. Results fail as described for [LocalTransactionService].
+public final class TransactionService {
+
+    /// The connection of a routed request. Only legacy clients need one, and they are never routed.
+    public static final long NO_CONNECTION = -1;
+
+    private final LocalTransactionService local;
+    private final CoordinatorRouter routes;
+    private final RemoteTransactionClient remote;
+    private final AccessControl access;
+    private final UUID incarnation;
+
+    /// @param routes the router of `__transaction_state`
+    /// @param incarnation the incarnation of this node
+    public TransactionService(
+            LocalTransactionService local,
+            CoordinatorRouter routes,
+            PeerClient peers,
+            AccessControl access,
+            UUID incarnation) {
+        this.local = local;
+        this.routes = routes;
+        this.remote = new RemoteTransactionClient(peers);
+        this.access = access;
+        this.incarnation = incarnation;
+    }
+
+    /// Returns the service for the requests that are made at the coordinator.
+    public LocalTransactionService local() {
+        return local;
+    }
+
+    /// Returns the node id of a transactional id's coordinator. The id need not exist yet.
+    ///
+    /// @return fails with `NOT_COORDINATOR` while there is none, or with `FEATURE_LEVEL_TOO_LOW`
+    public CompletableFuture<Integer> findCoordinator(String id, RequestContext caller) {
+        return local.authorize(id, Operation.DESCRIBE, caller)
+                .thenRun(local::requireFeatureLevel)
+                .thenCompose(_ -> routes.findCoordinator(id))
+                .thenApply(
+                        leader ->
+                                leader.orElseThrow(
+                                        () ->
+                                                new ApiException(
+                                                        TransactionErrors.notCoordinator())));
+    }
+
+    /// Initializes a transactional id for a stream on this node; see
+    /// [LocalTransactionService#init]. The coordinator aborts the open transaction if this node
+    /// stops.
+    ///
+    /// @param previous an identity of the instance that wants to continue; empty for a new instance
+    public CompletableFuture<ProducerIdentity> init(
+            String id, int timeoutMs, Optional<ProducerIdentity> previous, RequestContext caller) {
+        var request =
+                LeaderRequest.of(
+                        () ->
+                                local.init(
+                                        id,
+                                        timeoutMs,
+                                        previous,
+                                        Optional.of(incarnation),
+                                        "",
+                                        caller),
+                        (nodeId, context) ->
+                                remote.init(nodeId, context, id, timeoutMs, previous, incarnation));
+        return local.authorizeInit(id, timeoutMs, caller)
+                .thenCompose(_ -> routes.call(caller, routes.target(id), Retry.ALWAYS, request));
+    }
+
+    /// Commits or aborts a transaction. Repeating the request is harmless.
+    ///
+    /// @return the actual outcome, which is durable, and the identity of the next transaction
+    public CompletableFuture<TransactionResult.Ended> end(
+            String id, ProducerIdentity identity, boolean isCommit, RequestContext caller) {
+        return call(
+                id,
+                Operation.WRITE,
+                caller,
+                LeaderRequest.of(
+                        () -> local.end(id, identity, isCommit, true, NO_CONNECTION, caller),
+                        (nodeId, context) -> remote.end(nodeId, context, id, identity, isCommit)));
+    }
+
+    /// Aborts the transaction of a stream that has broken, unless it has ended. The application may
+    /// continue on another stream.
+    ///
+    /// The node acts for itself, because the stream's caller may have lost its permissions.
+    public CompletableFuture<Void> abortDisconnected(String id, ProducerIdentity identity) {
+        return abort(id, identity, DecisionCause.DISCONNECTED, self()).thenAccept(_ -> {});
+    }
+
+    /// Aborts the current transaction of a transactional id for an operator, without fencing its
+    /// application. The caller needs `WRITE` on the id.
+    ///
+    /// @return the identity of the aborted transaction; empty if there was none, or it ended first
+    public CompletableFuture<Optional<ProducerIdentity>> abortCurrent(
+            String id, RequestContext caller) {
+        return local.authorize(id, Operation.WRITE, caller)
+                .thenCompose(_ -> describe(id, self().withDeadline(caller.deadlineMs())))
+                .thenApply(TransactionDetails::identity)
+                .thenCompose(
+                        identity ->
+                                abort(id, identity, DecisionCause.OPERATOR, caller)
+                                        .thenApply(
+                                                isAborted ->
+                                                        isAborted
+                                                                ? Optional.of(identity)
+                                                                : Optional.empty()));
+    }
+
+    /// Aborts the transaction with this identity for an operator, who needs `ALTER` on the cluster,
+    /// as for Kafka's WriteTxnMarkers.
+    ///
+    /// @return whether a transaction was aborted
+    public CompletableFuture<Boolean> abortProducer(
+            ProducerIdentity identity, RequestContext caller) {
+        var node = self().withDeadline(caller.deadlineMs());
+        return CompletableFuture.runAsync(
+                        () -> access.requireCluster(caller, Operation.ALTER), Runnable::run)
+                .thenCompose(_ -> describeProducer(identity.producerId(), node))
+                .thenCompose(
+                        found ->
+                                abort(
+                                        found.transactionalId(),
+                                        identity,
+                                        DecisionCause.OPERATOR,
+                                        node));
+    }
+
+    private CompletableFuture<Boolean> abort(
+            String id, ProducerIdentity identity, DecisionCause cause, RequestContext caller) {
+        return call(
+                id,
+                Operation.WRITE,
+                caller,
+                LeaderRequest.of(
+                        () -> local.abort(id, identity, cause, caller),
+                        (nodeId, context) -> remote.abort(nodeId, context, id, identity, cause)));
+    }
+
+    /// Describes a transactional id, without the topics that the caller may not describe.
+    public CompletableFuture<TransactionDetails> describe(String id, RequestContext caller) {
+        return call(
+                id,
+                Operation.DESCRIBE,
+                caller,
+                LeaderRequest.of(
+                        () -> local.describe(id, caller),
+                        (nodeId, context) -> remote.describe(nodeId, context, id)));
+    }
+
+    /// Describes the transactional id that has a producer id. One that the caller may not describe
+    /// is reported as unknown.
+    public CompletableFuture<TransactionDetails> describeProducer(
+            long producerId, RequestContext caller) {
+        Supplier<ApiError> unknown = () -> TransactionErrors.unknownProducer(producerId);
+        if (!TransactionalProducerIds.contains(producerId)) {
+            return CompletableFuture.failedFuture(new ApiException(unknown.get()));
+        }
+        var request =
+                LeaderRequest.of(
+                        () -> local.describeProducer(producerId, caller),
+                        (nodeId, context) -> remote.describeProducer(nodeId, context, producerId));
+        var target = routes.targetOfExisting(TransactionalProducerIds.shardOf(producerId), unknown);
+        return routes.call(caller, target, Retry.ALWAYS, request);
+    }
+
+    /// Lists the cluster's transactional ids that the caller may describe, sorted and without their
+    /// participants.
+    public CompletableFuture<List<TransactionDetails>> list(
+            TransactionFilter filter, RequestContext caller) {
+        var all = CompletableFuture.completedFuture(Stream.<TransactionDetails>empty());
+        try {
+            for (int nodeId : routes.coordinatorNodes()) {
+                var listed =
+                        nodeId == routes.leaders().nodeId()
+                                ? local.list(filter, caller)
+                                : remote.list(nodeId, caller, filter);
+                all =
+                        all.thenCombine(
+                                listed, (before, more) -> Stream.concat(before, more.stream()));
+            }
+        } catch (ApiException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+        return all.thenApply(filter::page);
+    }
+
+    /// Executes a request for an id that must exist at its coordinator.
+    private <A> CompletableFuture<A> call(
+            String id, Operation operation, RequestContext caller, LeaderRequest<A> request) {
+        return local.authorize(id, operation, caller)
+                .thenCompose(
+                        _ ->
+                                routes.call(
+                                        caller,
+                                        routes.targetOfExisting(
+                                                id, () -> TransactionErrors.unknown(id)),
+                                        Retry.ALWAYS,
+                                        request));
+    }
+
+    private RequestContext self() {
+        return RequestContext.ofNode(routes.leaders().nodeId());
+    }
+}
