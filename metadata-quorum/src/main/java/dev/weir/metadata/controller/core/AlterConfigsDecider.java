@@ -4,6 +4,7 @@ package dev.weir.metadata.controller.core;
 import static dev.weir.metadata.record.FeatureLevelSet.GROUP_CONFIGS_LEVEL;
 
 import dev.weir.metadata.common.ConfigScope;
+import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.GroupConfigKeys;
 import dev.weir.metadata.config.TopicDefaults;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.stream.Stream;
 
 /// Handles the [AlterConfigs] command. Validates the changes and produces the configuration
 /// records, together with any resulting partition changes in the same batch.
@@ -61,7 +63,9 @@ final class AlterConfigsDecider {
         if (rejection.isPresent()) {
             return rejection.get();
         }
-        var error = validate(scope, command.changes(), context);
+        var error =
+                validate(scope, command.changes(), context)
+                        .or(() -> findFixedKey(scope, command.changes(), context.image()));
         if (error.isEmpty() && scope instanceof ConfigScope.Group group) {
             error =
                     GroupConfigKeys.findConflict(
@@ -78,6 +82,31 @@ final class AlterConfigsDecider {
         }
         return ControllerDecision.accept(
                 command.validateOnly() ? List.of() : records, new CommandResult.Done());
+    }
+
+    /// Refuses changes with which a transaction coordinator could forget a decision that some
+    /// partitions have already applied.
+    private static Optional<String> findFixedKey(
+            ConfigScope scope, SortedMap<String, Optional<String>> changes, ClusterImage image) {
+        var topic = image.topics().topic(TopicNameValidator.TRANSACTION_STATE_TOPIC);
+        if (topic.isEmpty() || !scope.equals(new ConfigScope.Topic(topic.get().topicId()))) {
+            return Optional.empty();
+        }
+        return Stream.of(ConfigKeys.DURABILITY.name(), ConfigKeys.CLEANUP_POLICY.name())
+                .filter(
+                        key ->
+                                changes.containsKey(key)
+                                        && !image.configs()
+                                                .explicitValue(scope, key)
+                                                .equals(changes.get(key)))
+                .findFirst()
+                .map(
+                        key ->
+                                key
+                                        + " of "
+                                        + topic.get().name()
+                                        + " cannot be changed, because transactions could then be"
+                                        + " committed in part");
     }
 
     private static Optional<ControllerDecision> checkScopeExists(
