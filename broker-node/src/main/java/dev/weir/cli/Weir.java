@@ -140,6 +140,7 @@ public final class Weir extends Subcommand.Group {
                 new Subcommand("consume", ConsumeCommand::new),
                 new Subcommand("explain", ExplainCommand::new),
                 new Subcommand("group", GroupCommand::new),
+                new Subcommand("transaction", TransactionCommand::new),
                 new Subcommand("cluster", ClusterCommand::new),
                 new Subcommand("cert", CertCommand::new),
                 new Subcommand("user", UserCommand::new),

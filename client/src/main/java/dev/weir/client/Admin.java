@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import dev.weir.api.v1.AbortTransactionRequest;
 import dev.weir.api.v1.AddVoterRequest;
 import dev.weir.api.v1.AdminServiceGrpc;
 import dev.weir.api.v1.AdminServiceGrpc.AdminServiceBlockingStub;
@@ -23,6 +24,7 @@ import dev.weir.api.v1.DescribeNodesRequest;
 import dev.weir.api.v1.DescribeQuorumRequest;
 import dev.weir.api.v1.DescribeReplicasRequest;
 import dev.weir.api.v1.DescribeTopicRequest;
+import dev.weir.api.v1.DescribeTransactionRequest;
 import dev.weir.api.v1.ElectLeadersRequest;
 import dev.weir.api.v1.ElectionType;
 import dev.weir.api.v1.ExplainClusterRequest;
@@ -48,23 +50,28 @@ import dev.weir.api.v1.ListAuditEventsResponse;
 import dev.weir.api.v1.ListChangesRequest;
 import dev.weir.api.v1.ListGroupsRequest;
 import dev.weir.api.v1.ListTopicsRequest;
+import dev.weir.api.v1.ListTransactionsRequest;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.MetadataServiceGrpc.MetadataServiceBlockingStub;
 import dev.weir.api.v1.NodeDescription;
 import dev.weir.api.v1.OrphanedPartition;
 import dev.weir.api.v1.PartitionRef;
+import dev.weir.api.v1.ProducerIdentity;
 import dev.weir.api.v1.RecordsToDelete;
 import dev.weir.api.v1.RemoveBrokerRequest;
 import dev.weir.api.v1.RemoveVoterRequest;
 import dev.weir.api.v1.ReplaceVoterRequest;
 import dev.weir.api.v1.ReplicaList;
 import dev.weir.api.v1.SalvagePartitionRequest;
+import dev.weir.api.v1.TransactionDescription;
+import dev.weir.api.v1.TransactionServiceGrpc;
 
 import io.grpc.Status;
 
 import org.jspecify.annotations.Nullable;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -691,6 +698,65 @@ public final class Admin {
                                             OffsetReset::partition, OffsetReset::newOffset)));
         }
         return resets;
+    }
+
+    /// Returns the transactional ids that the caller may describe, sorted and without their
+    /// participants.
+    public List<TransactionDescription> listTransactions() {
+        return listTransactions(ListTransactionsRequest.getDefaultInstance());
+    }
+
+    /// Like [#listTransactions()], but returns only the ids whose transaction has been open for at
+    /// least `minOpenFor`.
+    public List<TransactionDescription> listOpenTransactions(Duration minOpenFor) {
+        return listTransactions(
+                ListTransactionsRequest.newBuilder()
+                        .setMinOpenForMs(minOpenFor.toMillis())
+                        .build());
+    }
+
+    private List<TransactionDescription> listTransactions(ListTransactionsRequest request) {
+        var transactions = new ArrayList<TransactionDescription>();
+        var token = "";
+        do {
+            var next = request.toBuilder().setPageToken(token).build();
+            var page =
+                    rpc.query(
+                            TransactionServiceGrpc::newBlockingStub,
+                            stub -> stub.listTransactions(next));
+            transactions.addAll(page.getTransactionsList());
+            token = page.getNextPageToken();
+        } while (!token.isEmpty());
+        return List.copyOf(transactions);
+    }
+
+    /// Returns the state and the participants of a transactional id.
+    ///
+    /// @throws ClientException.Rejected with `UNKNOWN_TRANSACTIONAL_ID` if the id was never
+    ///   initialized or has expired
+    public TransactionDescription describeTransaction(String transactionalId) {
+        var request =
+                DescribeTransactionRequest.newBuilder().setTransactionalId(transactionalId).build();
+        return rpc.query(
+                        TransactionServiceGrpc::newBlockingStub,
+                        stub -> stub.describeTransaction(request))
+                .getTransaction();
+    }
+
+    /// Aborts the current transaction of a transactional id, as its timeout would. The application
+    /// is not fenced: its commit fails, and it can then repeat the transaction.
+    ///
+    /// @return the identity of the aborted transaction; empty if there was none, or it ended first
+    /// @throws ClientException.Rejected with `UNKNOWN_TRANSACTIONAL_ID` if the id was never
+    ///   initialized or has expired
+    public Optional<ProducerIdentity> abortTransaction(String transactionalId) {
+        var request =
+                AbortTransactionRequest.newBuilder().setTransactionalId(transactionalId).build();
+        var response =
+                rpc.mutate(
+                        TransactionServiceGrpc::newBlockingStub,
+                        stub -> stub.abortTransaction(request));
+        return response.hasProducer() ? Optional.of(response.getProducer()) : Optional.empty();
     }
 
     /// Returns all partitions of a topic, in ascending order.
