@@ -2,13 +2,20 @@
 package dev.weir.broker.explain.core;
 
 import dev.weir.broker.explain.core.Finding.Measure;
+import dev.weir.broker.group.core.PendingOffset;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
 
 /// Diagnoses why a consumer group is not consuming, is lagging or is still rebalancing, for `weir
 /// explain group`.
 public final class GroupFindings {
+
+    /// Offsets are pending for a moment in every transaction, which is not worth a finding.
+    private static final long PENDING_THRESHOLD_MS = 2_000;
 
     private GroupFindings() {}
 
@@ -21,6 +28,7 @@ public final class GroupFindings {
         MemberFindings.disconnected(facts).ifPresent(findings::add);
         MemberFindings.revoking(facts).ifPresent(findings::add);
         MemberFindings.withoutTopics(facts).ifPresent(findings::add);
+        pendingOffsets(facts).ifPresent(findings::add);
         findings.addAll(GroupLagFindings.of(facts).findings());
         if (findings.isEmpty()) {
             findings.add(healthy(facts));
@@ -88,6 +96,44 @@ public final class GroupFindings {
                                         + FindingText.partitions(uncommitted.size())
                                         + " without a committed offset")
                         + (hasHidden ? " (hidden topics were not checked)" : ""));
+    }
+
+    /// Reports the transaction whose offsets have been pending for the longest time.
+    private static Optional<Finding> pendingOffsets(GroupFacts facts) {
+        var all = new TreeMap<String, PendingOffset>();
+        facts.group()
+                .pendingOffsets()
+                .forEach(
+                        (id, each) ->
+                                GroupLagFindings.name(facts, id)
+                                        .ifPresent(name -> all.put(name, each)));
+        var oldest =
+                all.values().stream()
+                        .min(Comparator.comparingLong(each -> each.offset().committedAtMs()));
+        long ageMs =
+                oldest.map(each -> facts.now().wallMs() - each.offset().committedAtMs()).orElse(0L);
+        if (ageMs < PENDING_THRESHOLD_MS) {
+            return Optional.empty();
+        }
+        long producerId = oldest.orElseThrow().producerId();
+        all.values().removeIf(each -> each.producerId() != producerId);
+        return Optional.of(
+                Finding.of(
+                                FindingCode.GROUP_OFFSETS_PENDING,
+                                List.of(),
+                                "an open transaction of producer "
+                                        + producerId
+                                        + " has had offsets for "
+                                        + FindingText.abbreviatedList(List.copyOf(all.keySet()))
+                                        + " for "
+                                        + FindingText.duration(ageMs)
+                                        + "; until it ends, they are not committed and no other"
+                                        + " consumer can start there")
+                        .withAdvice(
+                                "wait for the transaction's commit or timeout, or find the"
+                                    + " transactional id of this producer and abort it")
+                        .withCommand("weir transaction list")
+                        .withMeasure(Measure.DURATION_MS, ageMs));
     }
 
     private static Finding empty(GroupFacts facts) {

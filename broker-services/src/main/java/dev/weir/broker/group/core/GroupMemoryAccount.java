@@ -56,7 +56,10 @@ final class GroupMemoryAccount {
     boolean admits(GroupEvent event, ClusterImage image) {
         var growth = growth(event, image);
         long bytes = growth.stateBytes + Math.max(0, growth.subscribedBytes - partitionBytes());
-        boolean isAdmitted = memory.admits(bytes, countedBytes == 0);
+        boolean isAdmitted =
+                isTemporary(event)
+                        ? memory.admitsTemporarily(bytes)
+                        : memory.admits(bytes, countedBytes == 0);
         if (isAdmitted) {
             subscribedBytes = Math.max(subscribedBytes, growth.subscribedBytes);
         }
@@ -178,24 +181,21 @@ final class GroupMemoryAccount {
         return new Growth(bytes, 0);
     }
 
-    /// An offset that has a committed predecessor is admitted like a plain commit that replaces it,
-    /// so that running applications continue when the budget is used up. The excess ends with the
-    /// transaction.
     private Growth ofPending(GroupEvent.TransactionalCommit commit) {
         long bytes = 0;
-        var stored = contents.offsets();
+        var stored = contents.pendingOffsets();
         for (var offset : commit.offsets().entrySet()) {
-            var before = stored.get(offset.getKey());
             bytes +=
-                    before == null
-                            ? GroupHeapSizes.ofPending(
-                                            offset.getValue(), commit.identity().memberId())
-                                    - GroupHeapSizes.ofPending(
-                                            contents.pendingOffsets().get(offset.getKey()))
-                            : GroupHeapSizes.ofOffset(offset.getValue())
-                                    - GroupHeapSizes.ofOffset(before);
+                    GroupHeapSizes.ofPending(offset.getValue(), commit.identity().memberId())
+                            - GroupHeapSizes.ofPending(stored.get(offset.getKey()));
         }
         return new Growth(bytes, 0);
+    }
+
+    /// Returns whether the event adds only pending offsets that will replace committed ones.
+    private boolean isTemporary(GroupEvent event) {
+        return event instanceof GroupEvent.TransactionalCommit commit
+                && contents.offsets().keySet().containsAll(commit.offsets().keySet());
     }
 
     private static Stream<TopicImage> topics(ClassicMember member, ClusterImage image) {

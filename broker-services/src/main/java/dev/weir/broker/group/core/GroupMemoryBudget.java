@@ -34,6 +34,12 @@ public final class GroupMemoryBudget {
         return growthBytes <= 0 || growthBytes <= maxBytes - usedBytes;
     }
 
+    /// Returns whether a group may grow until its transaction ends. This may exceed the limit by
+    /// half, so that running applications can still commit when the budget is used up.
+    boolean admitsTemporarily(long growthBytes) {
+        return growthBytes <= 0 || usedBytes + growthBytes - limitBytes <= limitBytes / 2;
+    }
+
     /// @param bytes negative to release
     void add(long bytes) {
         long before = usedBytes;

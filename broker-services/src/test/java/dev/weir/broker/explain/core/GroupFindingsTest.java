@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.explain.core.Finding.Measure;
 import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.group.core.GroupFixture;
+import dev.weir.broker.group.core.TransactionFixture;
 import dev.weir.broker.security.core.Visibility;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.ConfigResolver.Source;
@@ -275,5 +276,21 @@ class GroupFindingsTest {
         visibility = new Visibility(_ -> false, _ -> true);
 
         assertThat(onlyFinding().cause()).endsWith("no lag (hidden topics were not checked)");
+    }
+
+    @Test
+    void namesTheTransactionWhoseOffsetsStayPending() {
+        groups.join("t");
+        var producer = new TransactionFixture(groups, 1);
+        producer.send(TransactionFixture.NO_MEMBER, partition("t", 1), 7);
+        assertThat(codes()).containsExactly(FindingCode.GROUP_HEALTHY);
+
+        groups.advanceTime(3_000);
+
+        assertThat(onlyFinding().code()).isEqualTo(FindingCode.GROUP_OFFSETS_PENDING);
+        assertThat(onlyFinding().cause())
+                .contains("producer " + producer.producerId(), "t-1 for 3.0 s");
+        visibility = new Visibility(_ -> false, _ -> true);
+        assertThat(codes()).containsExactly(FindingCode.GROUP_HEALTHY);
     }
 }

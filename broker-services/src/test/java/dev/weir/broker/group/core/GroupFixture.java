@@ -283,7 +283,12 @@ public final class GroupFixture {
         return responseTo(callId);
     }
 
-    private GroupEffect responseTo(long callId) {
+    long nextCallId() {
+        return ++lastCallId;
+    }
+
+    /// Returns the response to a call, or `null` if there is none yet.
+    GroupEffect responseTo(long callId) {
         return effectsFor(callId).stream().findFirst().orElse(null);
     }
 

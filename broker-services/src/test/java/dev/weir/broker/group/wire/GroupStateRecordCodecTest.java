@@ -16,7 +16,9 @@ import dev.weir.broker.group.core.GroupSubscription;
 import dev.weir.broker.group.core.MemberClientInfo;
 import dev.weir.broker.group.core.MemberState;
 import dev.weir.broker.group.core.OwnershipEpochs;
+import dev.weir.broker.group.core.PendingOffset;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.replica.core.ProducerIdentity;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -59,7 +61,16 @@ class GroupStateRecordCodecTest {
                         List.of(new ClassicProtocol("range", OpaqueBytes.of(new byte[] {1, 2}))),
                         3,
                         OpaqueBytes.of(new byte[] {4}));
+        var pending =
+                new PendingOffset(
+                        new ProducerIdentity(1L << 52, (short) 9),
+                        new CommittedOffset(8, "next", 7),
+                        "m",
+                        true);
         return Stream.of(
+                new GroupStateRecord.PendingOffsetSaved("g", PARTITION, Optional.empty(), pending),
+                new GroupStateRecord.PendingOffsetSaved(
+                        "g", PARTITION, Optional.of(new CommittedOffset(0, "", 0)), pending),
                 new GroupStateRecord.MemberSaved("g", member),
                 new GroupStateRecord.MemberRemoved("g", "m"),
                 new GroupStateRecord.ClassicMemberSaved("g", classic),
