@@ -18,6 +18,7 @@ import dev.weir.broker.catalog.ReplicaDiskUsageService;
 import dev.weir.broker.catalog.ServerIdentity;
 import dev.weir.broker.catalog.wire.MetadataPeers;
 import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.explain.ExplainService;
 import dev.weir.broker.fetch.FetchService;
 import dev.weir.broker.gateway.GatewayService;
@@ -44,6 +45,7 @@ import dev.weir.broker.grpc.produce.ProduceRequestDispatcher;
 import dev.weir.broker.grpc.produce.ProtoRecordBatchEncoder;
 import dev.weir.broker.grpc.status.AuditGrpcHandler;
 import dev.weir.broker.grpc.status.ClusterStatusGrpcHandler;
+import dev.weir.broker.grpc.transaction.TransactionGrpcHandler;
 import dev.weir.broker.kafka.KafkaAdapter;
 import dev.weir.broker.kafka.KafkaListenerContext;
 import dev.weir.broker.limits.ApiLimits;
@@ -79,6 +81,7 @@ import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.status.ClusterStatusService;
 import dev.weir.broker.status.OutageStartTracker;
+import dev.weir.broker.transact.TransactService;
 import dev.weir.broker.transaction.TransactionService;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.mailbox.StreamTimer;
@@ -241,10 +244,7 @@ public final class ServiceWiring implements AutoCloseable {
         offsets = new OffsetLookupService(resolver, router, peers);
         transactions = new TransactionWiring(dependencies, router, peers);
         internalServices.add(transactions.internalService(resources));
-        services.add(
-                TransactionServiceGrpc.bindService(
-                        new TransactionAdminGrpcHandler(
-                                transactions.service(), calls("transaction"))));
+
         partitionCounts = new PartitionCountNotifier(dependencies.metadata()::image, watchers);
         subscribe(partitionCounts);
 
@@ -272,7 +272,7 @@ public final class ServiceWiring implements AutoCloseable {
                 new QuorumProgressService(dependencies.metadata(), access, metadataPeers::quorum);
         var usages = wireMetadata(metadataPeers, quorum);
 
-        var groups = wireGroups();
+        var groups = wireGroups(produce);
 
         var clusterStatus = wireStatus(groups.router());
         var submitter =
@@ -370,7 +370,7 @@ public final class ServiceWiring implements AutoCloseable {
         return usages;
     }
 
-    private GroupService wireGroups() {
+    private GroupService wireGroups(ProduceService produce) {
         var groups =
                 new GroupService(
                         new GroupRouter(
@@ -388,13 +388,35 @@ public final class ServiceWiring implements AutoCloseable {
                                 budgets.clients().produce().limitBytes() / CONSUME_BUDGET_DIVISOR),
                         budgets.consume(),
                         resources,
-                        streams);
+                        streams,
+                        wireTransact(produce, groups));
         serveOnBothListeners(
                 new GroupGrpcHandler(groups, calls("group"), streams, consumeStreams)
                         .bindService());
         internalServices.add(
                 new TransactionalOffsetGrpcHandler(groups.offsets(), calls("group")).bindService());
         return groups;
+    }
+
+    private TransactService wireTransact(ProduceService produce, GroupService groups) {
+        var service =
+                new TransactService(
+                        transactions.service(),
+                        groups.offsets(),
+                        produce,
+                        access,
+                        resources,
+                        topic ->
+                                configs.maxMessageBytes(
+                                        dependencies.metadata().image(), topic.topicId()),
+                        dependencies.config().get(BrokerConfigKey.TRANSACTION_MAX_TIMEOUT_MS),
+                        workers,
+                        LeaderRouter.Scheduler.of(timers));
+        var unary = new TransactionAdminGrpcHandler(transactions.service(), calls("transaction"));
+        services.add(
+                TransactionServiceGrpc.bindService(
+                        new TransactionGrpcHandler(service, streams, unary)));
+        return service;
     }
 
     private void wireAdmin(

@@ -64,7 +64,8 @@ class PackageDependenciesTest {
                     "admin: config error limits metadata metrics net problem routing security GRPC",
                     "group: coordinator error limits metadata net routing security GRPC",
                     "transaction: coordinator error limits metadata metrics net problem routing"
-                        + " security GRPC",
+                            + " security GRPC",
+                    "transact: error group limits metrics produce routing security transaction",
                     "catalog: admin coordinator error group limits metadata net security GRPC",
                     "gateway: coordinator error group limits metrics net routing security",
                     "resend: error fetch",
@@ -77,7 +78,7 @@ class PackageDependenciesTest {
                     // Protocol adapters.
                     "grpc: admin audit catalog config coordinator error explain fetch group health"
                             + " limits metadata metrics net problem produce reassignment routing"
-                            + " security status tls transaction GRPC",
+                            + " security status tls transact transaction GRPC",
                     "console: catalog error fetch limits metadata metrics net resend security tls"
                             + " GRPC",
                     "kafka: admin catalog config coordinator error explain fetch gateway group"

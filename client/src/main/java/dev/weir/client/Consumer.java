@@ -255,11 +255,12 @@ public final class Consumer implements AutoCloseable {
         }
     }
 
-    /// Returns the message that commits offsets in a transaction on behalf of this member.
+    /// Returns the message that commits offsets in a transaction on behalf of this member, for
+    /// applications that use the `Transact` stream directly. Most use [#transform] instead.
     ///
     /// @throws ClientException `FENCED_MEMBER_EPOCH` if a partition is not assigned, or was lost
     /// @throws IllegalStateException if automatic commits are enabled
-    TransactionOffsets transactionOffsets(Map<TopicPartition, Long> offsets) {
+    public TransactionOffsets transactionOffsets(Map<TopicPartition, Long> offsets) {
         requireOpen();
         if (isAutoCommit) {
             throw new IllegalStateException(

@@ -50,7 +50,18 @@ final class ExampleProcess implements AutoCloseable {
 
     /// @param profile the value of `WEIR_PROFILE`, which is empty for plaintext
     static ExampleProcess start(Language language, String profile, String... arguments) {
-        var command = new ArrayList<>(language.command);
+        return start(language.command, profile, arguments);
+    }
+
+    /// Starts the transactional example, which exists in Python and Node.js.
+    static ExampleProcess startPayments(Language language, String... arguments) {
+        var command = language.command.stream().map(each -> each.replace("orders", "payments"));
+        return start(command.toList(), "", arguments);
+    }
+
+    private static ExampleProcess start(
+            List<String> application, String profile, String... arguments) {
+        var command = new ArrayList<>(application);
         command.addAll(List.of(arguments));
         var builder = new ProcessBuilder(command).redirectError(Redirect.INHERIT);
         builder.environment().put("WEIR_PROFILE", profile);
@@ -96,6 +107,12 @@ final class ExampleProcess implements AutoCloseable {
     void awaitPrinted(int lines) {
         AwaitCondition.until(
                 "the example prints " + lines + " lines", () -> printed().size() >= lines);
+    }
+
+    /// Sends SIGKILL and waits for the process to exit.
+    void kill() {
+        process.toHandle().destroyForcibly();
+        awaitExit();
     }
 
     /// Sends SIGTERM and waits for the process to exit.

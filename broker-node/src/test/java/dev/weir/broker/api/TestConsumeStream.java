@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.api.v1.ConsumeRequest;
 import dev.weir.api.v1.ConsumeResponse;
 import dev.weir.api.v1.ConsumeStart;
+import dev.weir.api.v1.DeliveryResult;
 import dev.weir.api.v1.GroupServiceGrpc;
+import dev.weir.api.v1.Output;
 import dev.weir.broker.net.ApiErrorMapper;
 
 import io.grpc.Channel;
@@ -14,6 +16,7 @@ import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.StreamObserver;
 
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -55,6 +58,18 @@ final class TestConsumeStream implements StreamObserver<ConsumeResponse> {
 
     void processed(ConsumeResponse delivery) {
         requests.onNext(ConsumeRequest.newBuilder().setProcessed(delivery.getDeliveryId()).build());
+    }
+
+    void result(long deliveryId, Output... outputs) {
+        var result =
+                DeliveryResult.newBuilder()
+                        .setDeliveryId(deliveryId)
+                        .addAllOutputs(List.of(outputs));
+        requests.onNext(ConsumeRequest.newBuilder().setResult(result).build());
+    }
+
+    void cancel() {
+        requests.onError(new IllegalStateException("cancelled by the test"));
     }
 
     /// Receives and acknowledges deliveries until at least `count` distinct values have arrived.

@@ -85,32 +85,32 @@ public enum NodeMetric {
             "weir_transaction_aborts_total",
             "counter",
             "Transactions that this node aborted at the request of their application or an"
-                + " operator."),
+                    + " operator."),
     TRANSACTION_TIMEOUTS(
             "weir_transaction_timeouts_total",
             "counter",
             "Transactions that this node aborted because they timed out, or because the group"
-                + " member that committed offsets in them was gone."),
+                    + " member that committed offsets in them was gone."),
     TRANSACTIONAL_IDS(
             "weir_transaction_coordinated_ids",
             "gauge",
             "Transactional ids that this node coordinates. The gauges of transactions are updated"
-                + " every 2 seconds."),
+                    + " every 2 seconds."),
     TRANSACTIONS_OPEN(
             "weir_transaction_open_transactions",
             "gauge",
             "Open transactions that this node coordinates. Those that last less than 200 ms may not"
-                + " be counted."),
+                    + " be counted."),
     TRANSACTIONS_ENDING(
             "weir_transaction_ending_transactions",
             "gauge",
             "Transactional ids with an outcome that a partition has not acknowledged yet. A value"
-                + " that stays high indicates a partition that cannot be written."),
+                    + " that stays high indicates a partition that cannot be written."),
     TRANSACTION_OLDEST_OPEN(
             "weir_transaction_oldest_open_seconds",
             "gauge",
             "Age of the oldest open transaction that this node coordinates, or 0 if there is none."
-                + " Readers of committed records wait for it."),
+                    + " Readers of committed records wait for it."),
     TRANSACTION_MEMORY_USED(
             "weir_transaction_memory_used_bytes",
             "gauge",
@@ -158,7 +158,8 @@ public enum NodeMetric {
     STREAMS(
             "weir_streams_open",
             "gauge",
-            "Open client streams, by `api`: `produce`, `fetch`, `group` or `watch`."),
+            "Open client streams, by `api`: `produce`, `fetch`, `group`, `transaction` or"
+                    + " `watch`."),
     CONNECTIONS("weir_connections_open", "gauge", "Open client connections."),
     NODE_CONNECTIONS(
             "weir_internal_connections_open",

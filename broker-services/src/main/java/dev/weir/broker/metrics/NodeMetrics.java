@@ -58,7 +58,8 @@ public final class NodeMetrics implements RequestMeters, ReplicationLinkMeters, 
                     "credentials_expired",
                     "internal_error");
     private static final List<String> QUOTAS = List.of("producer_byte_rate", "consumer_byte_rate");
-    private static final List<String> STREAM_APIS = List.of("produce", "fetch", "group", "watch");
+    private static final List<String> STREAM_APIS =
+            List.of("produce", "fetch", "group", "transaction", "watch");
 
     private final PrometheusMeterRegistry registry =
             new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);

@@ -49,7 +49,7 @@ public interface RequestMeters {
 
     /// Adjusts the number of open streams.
     ///
-    /// @param api `produce`, `fetch`, `group` or `watch`
+    /// @param api `produce`, `fetch`, `group`, `transaction` or `watch`
     /// @param change 1 or -1
     default void streams(String api, int change) {}
 }

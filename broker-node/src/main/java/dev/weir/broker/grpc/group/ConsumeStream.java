@@ -3,7 +3,10 @@ package dev.weir.broker.grpc.group;
 
 import dev.weir.api.v1.ConsumeRequest;
 import dev.weir.api.v1.ConsumeResponse;
+import dev.weir.api.v1.DeliveryResult;
 import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.Failures;
 import dev.weir.broker.error.InternalErrors;
 import dev.weir.broker.error.StreamErrors;
 import dev.weir.broker.limits.FetchMemoryLimiter;
@@ -51,6 +54,10 @@ import java.util.function.Predicate;
 /// A revoked partition is released once its deliveries are processed or
 /// [ConsumeOptions#revocationTimeout] expires. In the second case, the next owner reads them again.
 ///
+/// If the client sends results instead, each commit is a transaction that also writes them
+/// ([ConsumeResults]). A result cannot be split by partition, so the stream then ends with
+/// `TRANSACTION_ABORTED` whenever it gives up a partition that has uncommitted deliveries.
+///
 /// All work runs on the stream's own virtual thread. gRPC threads only record events and wake it.
 final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamRegistry.Stream {
 
@@ -89,7 +96,15 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
     private final ArrayDeque<Delivery> unprocessed = new ArrayDeque<>();
     private final Map<TopicPartition, Long> uncommitted = new HashMap<>();
     private CompletableFuture<Void> commit = CompletableFuture.completedFuture(null);
-    private long lastDeliveryId;
+    private final ConsumeResults results;
+
+    /// Completes when the latest result has been taken in. Accessed only by gRPC's events.
+    private CompletableFuture<Void> admission = CompletableFuture.completedFuture(null);
+
+    /// The delivery id up to which offsets have been moved to `uncommitted`.
+    private long collectedId;
+
+    private volatile long lastDeliveryId;
     private long countedSkips;
 
     /// Whether fetching is paused because the client is slow or memory is short.
@@ -109,30 +124,79 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
                 streams.resources()
                         .quotas()
                         .throttle(QuotaKey.CONSUMER_BYTE_RATE, caller, options.config().clientId());
+        this.results =
+                new ConsumeResults(
+                        () ->
+                                streams.transactions()
+                                        .openResults(
+                                                caller,
+                                                options.config().groupId(),
+                                                options.config().clientId()));
         this.buffered = new ConsumeBatchBuffer(options.config().reader().skipCorrupt());
     }
 
     @Override
     public void onNext(ConsumeRequest request) {
-        switch (request.getRequestCase()) {
-            case START -> end(Optional.of(ApiError.badField("start", "must be sent only once")));
-            case PROCESSED -> {
-                lastProcessedId.accumulateAndGet(request.getProcessed(), Math::max);
-                wake();
+        try {
+            switch (request.getRequestCase()) {
+                case START ->
+                        throw new ApiException(
+                                ApiError.badField("start", "must be sent only once"));
+                case PROCESSED -> {
+                    results.onProcessed();
+                    onProcessed(request.getProcessed());
+                    call.request(1);
+                }
+                case RESULT -> onResult(request.getResult());
+                case REQUEST_NOT_SET ->
+                        throw new ApiException(
+                                ApiError.badField("request", "must be start, processed or result"));
             }
-            case REQUEST_NOT_SET ->
-                    end(Optional.of(ApiError.badField("request", "must be start or processed")));
+        } catch (ApiException e) {
+            end(Optional.of(e.error()));
         }
+    }
+
+    private void onProcessed(long deliveryId) {
+        lastProcessedId.accumulateAndGet(deliveryId, Math::max);
+        wake();
+    }
+
+    /// Reads no further request unless the result is accepted, because a later result would commit
+    /// the offsets of this one.
+    private void onResult(DeliveryResult result) {
+        long deliveryId = result.getDeliveryId();
+        admission =
+                results.add(result, lastDeliveryId)
+                        .handle(
+                                (_, failure) -> {
+                                    if (failure == null) {
+                                        onProcessed(deliveryId);
+                                        results.whenReady(() -> call.request(1));
+                                    } else {
+                                        end(
+                                                Optional.of(
+                                                        Failures.toError(
+                                                                "the Consume stream", failure)));
+                                    }
+                                    return null;
+                                });
     }
 
     @Override
     public void onError(Throwable cancelled) {
+        cancel();
+    }
+
+    /// Ends the stream after its client has gone, and aborts its open transaction at once.
+    void cancel() {
+        results.abort("the stream was cancelled");
         end(Optional.empty());
     }
 
     @Override
     public void onCompleted() {
-        end(Optional.empty());
+        var _ = admission.thenRun(() -> end(Optional.empty()));
     }
 
     @Override
@@ -185,6 +249,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
                     new EndReason(
                             Optional.of(InternalErrors.logAndConvert("the Consume stream", e)));
         }
+        results.abort("the stream has ended");
         if (call.isCancelled()) {
             return;
         }
@@ -198,12 +263,17 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
 
     private EndReason serve(Consumer member) {
         while (true) {
-            commitProcessed(member);
             var endReason = end.get();
+            commitProcessed(member);
             if (endReason != null) {
-                if (!uncommitted.isEmpty()) {
-                    member.commitSync(takeUncommitted(member));
-                }
+                commitRemaining(member);
+            }
+            var failure = results.failure();
+            if (failure.isPresent()) {
+                end(failure);
+                return new EndReason(failure);
+            }
+            if (endReason != null) {
                 return endReason;
             }
             if (isMemoryRevoked.getAndSet(false)) {
@@ -281,10 +351,12 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
             unprocessed.add(new Delivery(lastDeliveryId, partition, next.nextOffset()));
             return;
         }
-        unprocessed.add(new Delivery(++lastDeliveryId, partition, next.nextOffset()));
+        long deliveryId = lastDeliveryId + 1;
+        lastDeliveryId = deliveryId;
+        unprocessed.add(new Delivery(deliveryId, partition, next.nextOffset()));
         var delivery =
                 ConsumeResponse.newBuilder()
-                        .setDeliveryId(lastDeliveryId)
+                        .setDeliveryId(deliveryId)
                         .setTopic(partition.topic())
                         .setPartition(partition.partition())
                         .addAllRecords(next.records())
@@ -308,11 +380,21 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
         commitProcessed(member);
         while (unprocessed.stream().anyMatch(each -> partitions.test(each.partition()))
                 && System.nanoTime() - deadlineNs < 0
-                && end.get() == null) {
+                && end.get() == null
+                && results.failure().isEmpty()) {
             var _ = awaitSignal();
             commitProcessed(member);
         }
-        if (!uncommitted.isEmpty()) {
+        commitRemaining(member);
+    }
+
+    /// Commits the offsets that [#commitProcessed] has recorded, and waits for the result.
+    private void commitRemaining(Consumer member) {
+        if (results.isUsed()) {
+            commit.exceptionally(_ -> null).join();
+            startCommit(member);
+            commit.exceptionally(_ -> null).join();
+        } else if (!uncommitted.isEmpty()) {
             member.commitSync(takeUncommitted(member));
         }
     }
@@ -327,10 +409,27 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
             unprocessed.remove();
             uncommitted.put(next.partition(), next.nextOffset());
         }
-        if (commit.isDone() && !uncommitted.isEmpty()) {
-            commit = member.commitAsync(takeUncommitted(member));
-            var _ = commit.whenComplete((_, _) -> wake());
+        collectedId = processedId;
+        if (commit.isDone()) {
+            startCommit(member);
         }
+    }
+
+    private void startCommit(Consumer member) {
+        if (uncommitted.isEmpty()) {
+            return;
+        }
+        if (results.isUsed()) {
+            if (commit.isCompletedExceptionally()) {
+                // It preceded the first result, and could still overwrite a transaction's offsets.
+                results.abort("an offset commit has failed");
+            }
+            commit = results.commit(member, collectedId, Map.copyOf(uncommitted));
+            uncommitted.clear();
+        } else {
+            commit = member.commitAsync(takeUncommitted(member));
+        }
+        var _ = commit.whenComplete((_, _) -> wake());
     }
 
     private Map<TopicPartition, Long> takeUncommitted(Consumer member) {
@@ -345,9 +444,14 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
         @Override
         public void onPartitionsAssigned(Set<TopicPartition> partitions) {
             var member = consumer;
-            if (isPaused && member != null) {
+            if (member == null) {
+                return;
+            }
+            if (isPaused) {
                 member.pause(partitions);
             }
+            results.onAssigned(member, partitions);
+            wakeIfFailed();
         }
 
         @Override
@@ -364,7 +468,9 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
         @Override
         public void onPartitionsLost(Set<TopicPartition> partitions) {
             buffered.drop(partitions);
-            uncommitted.keySet().removeAll(partitions);
+            if (uncommitted.keySet().removeAll(partitions)) {
+                results.abort("the member has lost its partitions");
+            }
             dropUnprocessed(partitions);
         }
 
@@ -372,7 +478,17 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
         /// is assigned again: another member may have advanced, or the topic may have been
         /// recreated.
         private void dropUnprocessed(Set<TopicPartition> partitions) {
-            unprocessed.removeIf(each -> partitions.contains(each.partition()));
+            if (unprocessed.removeIf(each -> partitions.contains(each.partition()))) {
+                results.abort("a partition was reassigned before its deliveries had a result");
+            }
+            wakeIfFailed();
+        }
+
+        /// Ends the poll that has called the listener.
+        private void wakeIfFailed() {
+            if (results.failure().isPresent()) {
+                wake();
+            }
         }
     }
 

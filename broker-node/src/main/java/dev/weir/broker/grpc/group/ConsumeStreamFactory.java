@@ -14,6 +14,7 @@ import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.limits.RequestResources;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.transact.TransactService;
 import dev.weir.client.WeirClient;
 
 import io.grpc.stub.ServerCallStreamObserver;
@@ -27,18 +28,22 @@ import org.jspecify.annotations.Nullable;
 /// @param inProcessServer the server through which the streams fetch and commit
 /// @param memory the read-ahead budget of all streams together
 /// @param largeBatches limits the batches that are larger than a stream's credit
+/// @param transactions commits the results that clients send
 public record ConsumeStreamFactory(
         InProcessGrpcServer inProcessServer,
         MemoryBudget memory,
         FetchMemoryLimiter largeBatches,
         RequestResources resources,
-        OpenStreamRegistry streams) {
+        OpenStreamRegistry streams,
+        TransactService transactions) {
 
     StreamObserver<ConsumeRequest> open(
             ServerCallStreamObserver<ConsumeResponse> call, RequestContext caller) {
         var observer = new StartObserver(call, caller);
         call.setOnReadyHandler(observer::wake);
         call.setOnCancelHandler(observer::onCancelled);
+        call.disableAutoRequest();
+        call.request(1);
         return observer;
     }
 
@@ -62,7 +67,7 @@ public record ConsumeStreamFactory(
 
         void onCancelled() {
             if (stream != null) {
-                stream.onCompleted();
+                stream.cancel();
             }
         }
 
@@ -79,6 +84,7 @@ public record ConsumeStreamFactory(
                 var options = ConsumeOptions.of(request.getStart());
                 stream = new ConsumeStream(ConsumeStreamFactory.this, caller, call, options);
                 run(stream, caller);
+                call.request(1);
             } catch (ApiException e) {
                 recordRejection(caller, e.error());
                 call.onError(ApiErrorMapper.toException(e.error()));

@@ -123,8 +123,11 @@ public final class ProtoRecordBatchEncoder {
         return batches;
     }
 
-    private void append(OpenBatch batch, NewRecord record, int index, long now, int maxBatchBytes) {
-        long timestampMs = record.hasTimestampMs() ? record.getTimestampMs() : now;
+    /// Returns the timestamp of the record at `index` of a request, or `nowMs` if it has none.
+    ///
+    /// @throws ApiException `INVALID_TIMESTAMP` if it is negative
+    public static long timestampMs(NewRecord record, int index, long nowMs) {
+        long timestampMs = record.hasTimestampMs() ? record.getTimestampMs() : nowMs;
         if (timestampMs < 0) {
             throw new ApiException(
                     ApiError.of(
@@ -133,9 +136,13 @@ public final class ProtoRecordBatchEncoder {
                             .withViolation(
                                     "records.records[" + index + "].timestamp_ms", "0 or more"));
         }
+        return timestampMs;
+    }
+
+    private void append(OpenBatch batch, NewRecord record, int index, long now, int maxBatchBytes) {
         boolean added =
                 batch.builder.tryAppend(
-                        timestampMs,
+                        timestampMs(record, index, now),
                         record.hasKey() ? record.getKey().asReadOnlyByteBuffer() : null,
                         record.hasValue() ? record.getValue().asReadOnlyByteBuffer() : null,
                         headers(record));
@@ -171,7 +178,10 @@ public final class ProtoRecordBatchEncoder {
         return new EncodedBatch(partition, batch.builder.build(), batch.recordIndexes);
     }
 
-    private static Compression compression(RecordSet set) {
+    /// Returns the requested codec.
+    ///
+    /// @throws ApiException `INVALID_REQUEST` if it is unknown
+    public static Compression compression(RecordSet set) {
         return Compression.forId(set.getCompressionValue())
                 .orElseThrow(
                         () ->
@@ -198,7 +208,8 @@ public final class ProtoRecordBatchEncoder {
         return sequence;
     }
 
-    private static List<RecordHeader> headers(NewRecord record) {
+    /// Returns the record's headers, without copying their values.
+    public static List<RecordHeader> headers(NewRecord record) {
         if (record.getHeadersCount() == 0) {
             return List.of();
         }

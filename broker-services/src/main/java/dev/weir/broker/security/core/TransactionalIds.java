@@ -2,6 +2,7 @@
 package dev.weir.broker.security.core;
 
 import java.util.Optional;
+import java.util.UUID;
 
 /// The transactional ids that Weir generates for the members of a consumer group. Such an id has
 /// the form `__group/GROUP/SUFFIX`, is authorized like its group, and expires soon after its last
@@ -10,6 +11,13 @@ public final class TransactionalIds {
     private static final String GROUP_PREFIX = "__group/";
 
     private TransactionalIds() {}
+
+    /// Returns the id for one member of a group.
+    ///
+    /// @param suffix a random value
+    public static String ofGroup(String group, UUID suffix) {
+        return GROUP_PREFIX + group + "/" + suffix;
+    }
 
     /// Returns the group of a generated id, or empty for an id that an application chose.
     public static Optional<String> groupOf(String transactionalId) {

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.transact;
+
+import dev.weir.broker.group.GroupOffsetService;
+import dev.weir.broker.limits.RequestResources;
+import dev.weir.broker.metrics.RequestMeters;
+import dev.weir.broker.produce.ProduceService;
+import dev.weir.broker.routing.LeaderRouter;
+import dev.weir.broker.security.AccessControl;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.ResolvedTopic;
+import dev.weir.broker.security.core.TransactionalIds;
+import dev.weir.broker.transaction.TransactionService;
+import dev.weir.metadata.security.QuotaKey;
+
+import java.util.UUID;
+import java.util.concurrent.Executor;
+import java.util.function.ToIntFunction;
+
+/// Opens the sessions in which the node runs transactions for a client. Thread-safe.
+///
+/// @param maxBatchBytes returns a topic's `max.message.bytes`
+/// @param maxTimeoutMs the value of `transaction.max.timeout.ms`
+/// @param workers a bounded pool that encodes and compresses records
+public record TransactService(
+        TransactionService transactions,
+        GroupOffsetService offsets,
+        ProduceService produce,
+        AccessControl access,
+        RequestResources resources,
+        ToIntFunction<ResolvedTopic> maxBatchBytes,
+        int maxTimeoutMs,
+        Executor workers,
+        LeaderRouter.Scheduler scheduler) {
+
+    /// A stream is not read while it holds the produce budget divided by this.
+    private static final int STREAM_BUDGET_DIVISOR = 4;
+
+    /// Opens the session of a `Transact` stream. It must be closed or half-closed.
+    public TransactionSession openSession(
+            RequestContext caller, TransactionSession.Listener listener) {
+        return new TransactionSession(
+                new CallerBackend(this, caller), limiter(caller, ""), listener);
+    }
+
+    /// Creates the committer for the results of one member of `group`, with a new transactional id.
+    ///
+    /// @param clientId selects the quota; may be empty
+    public ResultCommitter openResults(RequestContext caller, String group, String clientId) {
+        var transactionalId = TransactionalIds.ofGroup(group, UUID.randomUUID());
+        return new ResultCommitter(
+                new CallerBackend(this, caller), limiter(caller, clientId), transactionalId);
+    }
+
+    /// Returns the meters that count the caller's requests.
+    public RequestMeters meters(RequestContext caller) {
+        return resources.meters(caller);
+    }
+
+    private SessionLimiter limiter(RequestContext caller, String clientId) {
+        var budget = resources.memory(caller).produce();
+        return new SessionLimiter(
+                budget,
+                Math.max(1, budget.limitBytes() / STREAM_BUDGET_DIVISOR),
+                resources.quotas().throttle(QuotaKey.PRODUCER_BYTE_RATE, caller, clientId),
+                meters(caller));
+    }
+}
