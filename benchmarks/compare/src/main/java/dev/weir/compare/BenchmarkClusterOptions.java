@@ -5,6 +5,8 @@ import dev.weir.compare.SystemUnderTest.ThroughputWorkload;
 import dev.weir.compare.SystemUnderTest.TopicSpec;
 import dev.weir.compare.metrics.BenchmarkMetric;
 
+import org.jspecify.annotations.Nullable;
+
 import picocli.CommandLine.Option;
 
 import java.util.LinkedHashMap;
@@ -30,13 +32,14 @@ final class BenchmarkClusterOptions {
     @Option(
             names = "--durability",
             paramLabel = "replicated|fsync",
-            defaultValue = "replicated",
             description = {
                 "When Weir acknowledges a record: once it is in the page cache of every in-sync"
                         + " replica, as in Kafka (replicated), or on their stable storage (fsync).",
-                "Default: ${DEFAULT-VALUE}."
+                "Default: fsync for transactions, otherwise replicated."
             })
-    private String durability = "replicated";
+    private @Nullable String durability;
+
+    private String defaultDurability = "replicated";
 
     @Option(
             names = "--kafka-fsync",
@@ -54,10 +57,19 @@ final class BenchmarkClusterOptions {
                             + " several gigabytes. Default: ${DEFAULT-VALUE}.")
     private double warmGb;
 
+    /// Sets the durability that applies without `--durability`.
+    void setDefaultDurability(String value) {
+        defaultDurability = value;
+    }
+
+    private String durability() {
+        return durability == null ? defaultDurability : durability;
+    }
+
     /// Returns the specification of a topic with three replicas.
     TopicSpec topic(SystemUnderTest system, String name, int partitions) {
         var isFsync =
-                switch (durability.toLowerCase(Locale.ROOT)) {
+                switch (durability().toLowerCase(Locale.ROOT)) {
                     case "fsync" -> true;
                     case "replicated" -> false;
                     default ->
@@ -102,7 +114,7 @@ final class BenchmarkClusterOptions {
         map.put("runs", common.runs);
         map.put("keepTopics", common.keepTopics);
         map.put("recordSize", recordSize);
-        map.put("durability", durability);
+        map.put("durability", durability());
         map.put("kafkaFsync", isKafkaFsync);
         map.put("warmGb", warmGb);
         return map;

@@ -21,6 +21,7 @@ import picocli.CommandLine.Command;
             ProduceScenario.class,
             ConsumeScenario.class,
             LatencyScenario.class,
+            TransactionScenario.class,
             FailoverScenario.class,
             BaselineScenario.class,
             FlushScenario.class

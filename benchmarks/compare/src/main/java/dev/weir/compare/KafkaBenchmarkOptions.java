@@ -46,6 +46,11 @@ final class KafkaBenchmarkOptions {
                             + " certificates of 'weir cluster init'.")
     boolean usesTls;
 
+    /// Overrides `--weir-client`, for a scenario that has only Kafka's clients.
+    void useKafkaClientsForWeir() {
+        weirClient = "kafka";
+    }
+
     /// Returns whether Weir is also benchmarked with Kafka's clients.
     boolean usesKafkaClientsForWeir() {
         return switch (weirClient.toLowerCase(Locale.ROOT)) {

@@ -5,6 +5,7 @@ import dev.weir.compare.load.KafkaClientSecurity;
 import dev.weir.compare.load.KafkaConsumeLoadGenerator;
 import dev.weir.compare.load.KafkaLatencyLoadGenerator;
 import dev.weir.compare.load.KafkaProduceLoadGenerator;
+import dev.weir.compare.load.KafkaTransactionLoadGenerator;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -124,6 +125,28 @@ record KafkaClientLauncher(
                 json.get("p99").asDouble(),
                 json.get("p999").asDouble(),
                 json.get("max").asDouble());
+    }
+
+    SystemUnderTest.TransactionResult transact(SystemUnderTest.TransactionWorkload load) {
+        var result =
+                run(
+                        "kafka-transactions",
+                        KafkaTransactionLoadGenerator.class.getName(),
+                        bootstrap,
+                        load.topic(),
+                        String.valueOf(load.partitions()),
+                        String.valueOf(load.recordSize()),
+                        String.valueOf(load.rate()),
+                        String.valueOf(load.intervalMs()),
+                        String.valueOf(load.warmUpSeconds()),
+                        String.valueOf(load.seconds()));
+        var json = WeirSystemUnderTest.parse(result.lastLine());
+        return new SystemUnderTest.TransactionResult(
+                json.get("transactions").asLong(),
+                json.get("commitP50").asDouble(),
+                json.get("commitP99").asDouble(),
+                json.get("endToEndP50").asDouble(),
+                json.get("endToEndP99").asDouble());
     }
 
     private SystemUnderTest.ThroughputResult runLoadGenerator(

@@ -170,6 +170,11 @@ final class KafkaSystemUnderTest implements SystemUnderTest {
         return clients.latency(load);
     }
 
+    @Override
+    public TransactionResult transact(TransactionWorkload load) {
+        return clients.transact(load);
+    }
+
     private TopicDescription describeTopic(String topic) {
         return get(() -> admin.describeTopics(List.of(topic)).topicNameValues().get(topic).get());
     }

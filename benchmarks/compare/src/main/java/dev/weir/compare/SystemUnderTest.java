@@ -47,6 +47,35 @@ interface SystemUnderTest {
             long seconds,
             String group) {}
 
+    /// A workload that writes records at a fixed rate in transactions, and reads the committed
+    /// ones.
+    ///
+    /// @param rate records per second
+    /// @param intervalMs the time from the beginning of a transaction to its commit
+    /// @param warmUpSeconds the time before the measured `seconds` in which latency is not measured
+    record TransactionWorkload(
+            String topic,
+            int partitions,
+            int recordSize,
+            long rate,
+            long intervalMs,
+            long warmUpSeconds,
+            long seconds) {
+        double gigabytes() {
+            return rate * (warmUpSeconds + seconds) * (double) recordSize / 1e9;
+        }
+    }
+
+    /// The latencies of a [TransactionWorkload], in milliseconds.
+    ///
+    /// @param transactions the number of commits timed
+    record TransactionResult(
+            long transactions,
+            double commitP50Ms,
+            double commitP99Ms,
+            double endToEndP50Ms,
+            double endToEndP99Ms) {}
+
     /// The result of a completed throughput client process.
     ///
     /// @param records the number of records acknowledged or consumed
@@ -93,4 +122,7 @@ interface SystemUnderTest {
 
     /// Runs a process that produces and consumes, and returns the measured latencies.
     LatencyResult latency(LatencyWorkload load);
+
+    /// Runs a process that writes transactions and reads them, with Kafka's clients.
+    TransactionResult transact(TransactionWorkload load);
 }

@@ -263,6 +263,14 @@ final class WeirSystemUnderTest implements SystemUnderTest {
     }
 
     @Override
+    public TransactionResult transact(TransactionWorkload load) {
+        if (kafka == null) {
+            throw new IllegalStateException("transactions are measured only with Kafka's clients");
+        }
+        return kafka.transact(load);
+    }
+
+    @Override
     public LatencyResult latency(LatencyWorkload load) {
         if (kafka != null) {
             return kafka.latency(load);
