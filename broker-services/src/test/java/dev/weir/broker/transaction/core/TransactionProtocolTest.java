@@ -1,0 +1,361 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.transaction.core;
+
+import static dev.weir.broker.transaction.core.TransactionProtocolFixture.EXPIRATION_MS;
+import static dev.weir.broker.transaction.core.TransactionProtocolFixture.ID;
+import static dev.weir.broker.transaction.core.TransactionProtocolFixture.MAX_EPOCH;
+import static dev.weir.broker.transaction.core.TransactionProtocolFixture.TIMEOUT_MS;
+import static dev.weir.broker.transaction.core.TransactionProtocolFixture.endRequest;
+import static dev.weir.broker.transaction.core.TransactionProtocolFixture.initRequest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.entry;
+
+import dev.weir.broker.transaction.core.TransactionProtocolFixture.Leader;
+import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.TransactionMessage;
+import dev.weir.replica.core.TransactionRejection;
+import dev.weir.replica.core.TransactionalProducerIds;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+
+/// Tests the rules of the transaction protocol, on the coordinator and participants together.
+class TransactionProtocolTest {
+    private final TransactionProtocolFixture cluster =
+            new TransactionProtocolFixture(Long.MAX_VALUE);
+    private final Leader first = cluster.first;
+    private final Leader second = cluster.second;
+
+    @Test
+    void transactionCostsOneRecordAndNoQueryOnceItsParticipantsAreRegistered() {
+        var identity = cluster.init();
+        first.produce(identity, "a");
+        second.produce(identity, "b");
+        identity = cluster.end(identity, true);
+        cluster.log.clear();
+        cluster.delivered.clear();
+
+        first.produce(identity, "c");
+        second.produce(identity, "d");
+        cluster.end(identity, true);
+
+        assertThat(cluster.log).singleElement().isInstanceOf(TransactionRecord.StateSaved.class);
+        assertThat(cluster.delivered).noneMatch(TransactionMessage.Query.class::isInstance);
+        assertThat(first.entries).containsExactly("a", "commit", "c", "commit");
+        assertThat(second.entries).containsExactly("b", "commit", "d", "commit");
+    }
+
+    @Test
+    void nextTransactionWaitsForTheMarkerOfThePreviousOne() {
+        var identity = cluster.init();
+        first.produce(identity, "a");
+        var ended =
+                (TransactionResult.Ended)
+                        cluster.response(cluster.submit(endRequest(identity, true))).orElseThrow();
+
+        first.offer(ended.next(), "b");
+        first.offer(ended.next(), "c");
+        assertThat(first.entries).containsExactly("a");
+        cluster.deliverAll();
+
+        assertThat(first.entries).containsExactly("a", "commit", "b", "c");
+    }
+
+    @Test
+    void newInstanceAbortsAndFencesTheOldOne() {
+        var old = cluster.init();
+        first.produce(old, "a");
+
+        var current = cluster.init();
+        first.produce(old, "late");
+        second.produce(old, "late");
+
+        assertThat(first.entries).containsExactly("a", "abort");
+        assertThat(second.entries).isEmpty();
+        assertThat(second.rejections).containsOnly(entry("late", TransactionRejection.EPOCH_ENDED));
+        assertThat(cluster.call(endRequest(old, true)))
+                .isInstanceOf(TransactionResult.Fenced.class);
+        assertThat(cluster.call(initRequest(ID, Optional.of(old))))
+                .isInstanceOf(TransactionResult.Fenced.class);
+        assertThat(cluster.snapshot().state().identity()).isEqualTo(current);
+    }
+
+    @Test
+    void initializationWaitsUntilEarlierCommitsAreVisible() {
+        var identity = cluster.init();
+        first.produce(identity, "a");
+        first.isReachable = false;
+        cluster.end(identity, true);
+
+        long init = cluster.submit(initRequest(ID, Optional.empty()));
+        cluster.advance(1_000);
+        assertThat(cluster.response(init)).isEmpty();
+        first.isReachable = true;
+        cluster.advance(200);
+
+        assertThat(cluster.response(init)).containsInstanceOf(TransactionResult.Initialized.class);
+        assertThat(first.entries).containsExactly("a", "commit");
+    }
+
+    @Test
+    void repeatedEndGetsTheSameResponseAfterFailoverAndAnotherInstance() {
+        var identity = cluster.init();
+        first.produce(identity, "a");
+        var response = cluster.call(endRequest(identity, true));
+
+        cluster.failOver();
+        cluster.init();
+
+        assertThat(cluster.call(endRequest(identity, true))).isEqualTo(response);
+        assertThat(cluster.call(endRequest(identity, false))).isEqualTo(response);
+    }
+
+    @Test
+    void newLeaderAndNewCoordinatorCompleteACommitWhoseOutcomeWasLost() {
+        var identity = cluster.init();
+        first.produce(identity, "a");
+        cluster.submit(endRequest(identity, true));
+        cluster.failOver();
+        cluster.network.clear();
+
+        first.elect();
+        assertThat(first.participant.isRecovering()).isTrue();
+        cluster.deliverAll();
+
+        assertThat(first.entries).containsExactly("a", "commit");
+        assertThat(first.participant.isRecovering()).isFalse();
+    }
+
+    @Test
+    void timeoutAbortsTheTransactionAndItsProducerContinues() {
+        var identity = cluster.init();
+        first.produce(identity, "a");
+
+        cluster.advance(TIMEOUT_MS - 100);
+        assertThat(first.entries).containsExactly("a");
+        cluster.advance(100);
+
+        var ended = (TransactionResult.Ended) cluster.call(endRequest(identity, true));
+        assertThat(ended.isCommitted()).isFalse();
+        first.produce(ended.next(), "b");
+        cluster.end(ended.next(), true);
+        assertThat(first.entries).containsExactly("a", "abort", "b", "commit");
+    }
+
+    @Test
+    void writeWithFutureEpochOrForeignIdIsRejectedWithoutAffectingTheTransaction() {
+        var identity = cluster.init();
+        first.produce(identity, "a");
+
+        second.produce(new ProducerIdentity(identity.producerId(), (short) 3), "future");
+        second.produce(new ProducerIdentity(identity.producerId() + 1, (short) 0), "unassigned");
+        for (var leader : List.of(first, second)) {
+            leader.participant.onWrite(
+                    new Leader.Write(identity, "foreign"), "another-id", identity, 1_000);
+        }
+        cluster.deliverAll();
+        cluster.end(identity, true);
+
+        assertThat(first.entries).containsExactly("a", "commit");
+        assertThat(first.rejections)
+                .containsOnly(entry("foreign", TransactionRejection.UNKNOWN_PRODUCER));
+        assertThat(second.entries).isEmpty();
+        assertThat(second.rejections.values())
+                .hasSize(3)
+                .containsOnly(TransactionRejection.UNKNOWN_PRODUCER);
+    }
+
+    @Test
+    void waitingWritesAreRejectedAsRetriableWithoutCoordinator() {
+        var identity = cluster.init();
+        first.isReachable = false;
+
+        first.offer(identity, "a");
+        cluster.advance(500);
+        first.offer(identity, "b");
+        cluster.advance(500);
+
+        assertThat(first.rejections)
+                .containsOnly(
+                        entry("a", TransactionRejection.PENDING),
+                        entry("b", TransactionRejection.PENDING));
+        assertThat(first.participant.isActive()).isFalse();
+    }
+
+    @Test
+    void exhaustedEpochsContinueWithNewProducerIdAtEpochOne() {
+        var identity = cluster.init();
+        var last = identity;
+        for (int i = 0; i <= MAX_EPOCH; i++) {
+            last = identity;
+            first.produce(identity, "record");
+            identity = cluster.end(identity, true);
+            cluster.failOver();
+        }
+
+        assertThat(identity).isEqualTo(new ProducerIdentity(last.producerId() + 1, (short) 1));
+        assertThat(TransactionalProducerIds.shardOf(identity.producerId())).isEqualTo(3);
+        assertThat(cluster.call(endRequest(last, true)))
+                .isEqualTo(new TransactionResult.Ended(true, identity));
+        assertThat(first.entries).filteredOn("commit"::equals).hasSize(MAX_EPOCH + 1);
+    }
+
+    @Test
+    void lateCopiesOfAllMessagesChangeNothing() {
+        var identity = cluster.init();
+        for (boolean isCommit : List.of(true, false, false, true)) {
+            first.produce(identity, "record");
+            cluster.replayAllMessages();
+            identity = cluster.end(identity, isCommit);
+        }
+
+        assertThat(first.entries)
+                .containsExactly(
+                        "record", "commit", "record", "abort", "record", "abort", "record",
+                        "commit");
+    }
+
+    @Test
+    void outcomesForUnreachableParticipantAreMergedAndDroppedWithItsTopic() {
+        var identity = cluster.init();
+        second.produce(identity, "a");
+        second.isReachable = false;
+        for (int i = 0; i < MAX_EPOCH; i++) {
+            identity = cluster.end(identity, true);
+        }
+
+        assertThat(cluster.snapshot().state().outcomes()).hasSize(1);
+        assertThat(cluster.snapshot().unacknowledged()).containsExactly(second.partition);
+        cluster.deleteTopic();
+        assertThat(cluster.snapshot().state().outcomes()).isEmpty();
+    }
+
+    @Test
+    void expiredIdLeavesNoGrantAndItsProducerIdIsNotReused() {
+        var identity = cluster.init();
+        first.produce(identity, "a");
+        var next = cluster.end(identity, true);
+
+        cluster.advance(2 * EXPIRATION_MS);
+        cluster.failOver();
+        first.produce(next, "b");
+
+        assertThat(cluster.idCount()).isZero();
+        assertThat(first.rejections)
+                .containsOnly(entry("b", TransactionRejection.UNKNOWN_PRODUCER));
+        assertThat(cluster.init().producerId()).isGreaterThan(identity.producerId());
+    }
+
+    @Test
+    void fullShardRefusesNewIdsAndServesExistingOnes() {
+        var small = new TransactionProtocolFixture(8_000);
+        var identity = small.init();
+
+        var results =
+                IntStream.range(0, 20)
+                        .mapToObj(i -> small.call(initRequest("other-" + i, Optional.empty())))
+                        .toList();
+        small.first.produce(identity, "a");
+        small.end(identity, true);
+
+        assertThat(results.getLast()).isInstanceOf(TransactionResult.Overloaded.class);
+        assertThat(small.idCount()).isLessThan(10);
+        assertThat(small.first.entries).containsExactly("a", "commit");
+    }
+
+    @Test
+    void legacyWriteNeedsAnOpenTransactionWithItsPartition() {
+        var identity = cluster.init();
+        cluster.add(identity, 1, first);
+        first.produce(identity, "a");
+        second.produce(identity, "not added");
+        cluster.endLegacy(identity, 1, true);
+        first.produce(identity, "late");
+
+        assertThat(first.entries).containsExactly("a", "commit");
+        assertThat(first.rejections).containsOnly(entry("late", TransactionRejection.NOT_OPEN));
+        assertThat(second.rejections)
+                .containsOnly(entry("not added", TransactionRejection.NOT_OPEN));
+    }
+
+    @Test
+    void delayedLegacyEndDoesNotEndTheNextTransaction() {
+        var identity = cluster.init();
+        cluster.add(identity, 1, first);
+        first.produce(identity, "a");
+        // The commit on connection 1 is delayed, so the client repeats it on connection 2.
+        assertThat(cluster.endLegacy(identity, 2, true))
+                .isInstanceOf(TransactionResult.Retry.class);
+        cluster.endLegacy(identity, 2, true);
+        cluster.add(identity, 2, first);
+        first.produce(identity, "b");
+
+        assertThat(cluster.endLegacy(identity, 1, true))
+                .isInstanceOf(TransactionResult.Retry.class);
+
+        assertThat(first.entries).containsExactly("a", "commit", "b");
+    }
+
+    @Test
+    void newLeaderIgnoresLateOutcomeOfEarlierLegacyTransaction() {
+        var identity = cluster.init();
+        cluster.add(identity, 1, first);
+        first.produce(identity, "a");
+        cluster.endLegacy(identity, 1, true);
+        cluster.add(identity, 1, first);
+        first.produce(identity, "b");
+
+        first.elect();
+        cluster.network.clear();
+        cluster.replayAllMessages();
+        cluster.endLegacy(identity, 1, false);
+        cluster.advance(100);
+
+        assertThat(first.entries).containsExactly("a", "commit", "b", "abort");
+    }
+
+    @Test
+    void timedOutLegacyClientCannotCommitAndContinuesAfterItsAbort() {
+        var identity = cluster.init();
+        cluster.add(identity, 1, first);
+        cluster.advance(TIMEOUT_MS);
+
+        assertThat(cluster.add(identity, 1, second)).isInstanceOf(TransactionResult.Aborted.class);
+        assertThat(cluster.endLegacy(identity, 1, true))
+                .isEqualTo(new TransactionResult.Ended(false, identity));
+        cluster.endLegacy(identity, 1, false);
+        cluster.add(identity, 1, first);
+        first.produce(identity, "a");
+        cluster.endLegacy(identity, 1, true);
+
+        assertThat(first.entries).containsExactly("a", "commit");
+    }
+
+    @Test
+    void legacyInstanceDoesNotInheritTheGrantOfItsPredecessor() {
+        var old = cluster.init();
+        first.produce(old, "a");
+        cluster.end(old, true);
+
+        var identity = cluster.init();
+        cluster.add(identity, 1, second);
+        first.produce(identity, "not added");
+
+        assertThat(first.rejections)
+                .containsOnly(entry("not added", TransactionRejection.NOT_OPEN));
+    }
+
+    @Test
+    void endWithoutWritesKeepsTheIdentityOfLegacyClient() {
+        var identity = cluster.init();
+
+        assertThat(cluster.endLegacy(identity, 1, true))
+                .isEqualTo(new TransactionResult.Ended(true, identity));
+        assertThat(cluster.endLegacy(identity, 1, false))
+                .isEqualTo(new TransactionResult.Ended(false, identity));
+    }
+}
