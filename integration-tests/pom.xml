@@ -150,7 +150,7 @@
       <!-- Tests third-party applications that need native code, kcat, or Python with confluent_kafka. -->
       <id>ecosystem</id>
       <properties>
-        <it.test>EcosystemIT</it.test>
+        <it.test>EcosystemIT,StreamsBankIT</it.test>
       </properties>
       <dependencies>
         <dependency>

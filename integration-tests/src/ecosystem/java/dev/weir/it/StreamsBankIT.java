@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.it;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+
+/// Runs the test of [BankIT] with Kafka Streams. It takes about six minutes.
+@Timeout(value = 20, unit = TimeUnit.MINUTES)
+class StreamsBankIT {
+    @Test
+    void kafkaStreamsAppliesEachTransferOnce(
+            @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) {
+        BankHarness.run(directory, StreamsBankWorker.class);
+    }
+}

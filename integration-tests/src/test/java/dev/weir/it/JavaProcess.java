@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Runs the main method of a test class in a process of its own, so that it can be killed.
+///
+/// Not thread-safe.
+final class JavaProcess implements AutoCloseable {
+    private final ProcessBuilder builder;
+    private final Path log;
+    private Process process;
+
+    /// Starts the process.
+    ///
+    /// @param log receives the output of all its runs
+    JavaProcess(Class<?> main, Path log, String... arguments) {
+        var command =
+                new ArrayList<>(
+                        List.of(
+                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                                "-Xmx256m",
+                                "-XX:+UseSerialGC",
+                                "-XX:TieredStopAtLevel=1",
+                                "--enable-native-access=ALL-UNNAMED",
+                                "--sun-misc-unsafe-memory-access=allow",
+                                "-cp",
+                                System.getProperty("java.class.path"),
+                                main.getName()));
+        command.addAll(List.of(arguments));
+        this.log = log;
+        this.builder =
+                new ProcessBuilder(command)
+                        .redirectErrorStream(true)
+                        .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
+        this.process = start();
+    }
+
+    private Process start() {
+        try {
+            return builder.start();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /// Returns the output so far.
+    String output() {
+        try {
+            return Files.readString(log);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /// Fails if the process has exited by itself.
+    void assertAlive() {
+        assertThat(process.isAlive())
+                .withFailMessage(
+                        () ->
+                                "the process exited: "
+                                        + output().substring(
+                                                        Math.max(0, output().length() - 6_000)))
+                .isTrue();
+    }
+
+    /// Sends SIGKILL, and starts the process again.
+    void killAndRestart() {
+        assertAlive();
+        close();
+        process = start();
+    }
+
+    /// Sends SIGKILL and waits for the process to exit.
+    @Override
+    public void close() {
+        process.destroyForcibly().onExit().join();
+    }
+}
