@@ -4,6 +4,7 @@ import { call, isDenied, useCall } from "./api.js";
 import { Bar, DeniedPage, Dialog, Findings, link, Status, ErrorBanner, SkeletonRows } from "./components.js";
 import { Chart } from "./charts.js";
 import { Reset } from "./reset.js";
+import { OpenTransactions } from "./transactions.js";
 import { ago, count, duration, plural, shellQuote } from "./format.js";
 
 // The total lag of some partitions; undefined if none of them has a known lag.
@@ -12,6 +13,9 @@ const totalLag = partitions =>
     ? undefined
     : partitions.reduce((n, each) => n + Number(each.lag || 0), 0);
 const lagText = lag => (lag === undefined ? "unknown" : count(lag));
+
+// Whether the group has no lag in a partition only because an open transaction holds back further records.
+const isBlocked = each => each.lag === "0" && BigInt(each.committedOffset ?? 0) < (each.highWatermark ?? 0);
 
 const RECENT_SAMPLES = 10;
 
@@ -46,7 +50,11 @@ function GroupCharts({ samples, lag, isLagging }) {
 }
 
 // The findings that are omitted because the page already shows the same information.
-const OMITTED_FINDINGS = new Set(["FINDING_CODE_GROUP_HEALTHY", "FINDING_CODE_GROUP_EMPTY"]),
+const OMITTED_FINDINGS = new Set([
+    "FINDING_CODE_GROUP_HEALTHY",
+    "FINDING_CODE_GROUP_EMPTY",
+    "FINDING_CODE_GROUP_WAITS_FOR_TRANSACTION",
+  ]),
   LAG_THRESHOLD_MS = 60000;
 const sentence = text => (text ? text[0].toUpperCase() + text.slice(1) + (/[.!?]$/.test(text) ? "" : ".") : "");
 const abbreviateList = numbers =>
@@ -158,6 +166,7 @@ export function Group({ values, health }) {
       <span class="row"><button onClick=${() => open("reset")}>Reset offsets…</button>${described && !members ? html`<button onClick=${() => open("delete")}>Delete…</button>` : ""}</span></div>
     ${isMissing ? html`<section class="panel"><p class="empty">Group <b>${name}</b> does not exist. A group is created when its first member joins or its offsets are set.</p></section>` : html`<${ErrorBanner} error=${error} atMs=${atMs}/>`}
     <${Findings} findings=${found}/>
+    <${OpenTransactions} partitions=${partitions.filter(isBlocked)}/>
     ${!found.length && diagnosis.length ? html`<section class="panel" aria-label="Diagnosis"><ol class="findings">${diagnosis.map(each => html`<li key=${each.cause} data-status="idle"><div><h2>${sentence(each.cause)}</h2><p>${sentence(each.advice)}</p></div></li>`)}</ol></section>` : ""}
     ${
       isMissing

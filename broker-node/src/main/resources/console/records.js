@@ -9,6 +9,7 @@ import { Export } from "./export.js";
 import { DeleteRecords } from "./purge.js";
 import { Resend } from "./resend.js";
 import { Send } from "./send.js";
+import { OpenTransactions } from "./transactions.js";
 import { count, exactTime, plural, size, TIME_FORMAT_HINT, parseTime, timeOrDate } from "./format.js";
 
 const PAGE_SIZE = 50;
@@ -236,6 +237,7 @@ export function Records({ name, partitions, values }) {
       </span>
     </>
     <${SearchGaps} finder=${search.finder} onRetry=${reload}/>
+    <${OpenTransactions} partitions=${search.finder?.blockedPartitions}/>
     <table class="records" ref=${arrivals.table}>
       <thead><tr>
         <th>Time</th><th class="n wide-only">Partition</th><th class="n wide-only">Offset</th><th class="wide-only">Key</th>

@@ -53,6 +53,11 @@ export class RecordSearch {
     return this.cursors.filter(each => each.error).map(({ partition, error }) => ({ partition, error }));
   }
 
+  // The partitions in which an open transaction hid the newest records from the search.
+  get blockedPartitions() {
+    return this.cursors.filter(each => each.isBlocked).map(({ partition }) => ({ topic: this.topic, partition }));
+  }
+
   // The time back to which all available partitions have been searched; undefined until each has responded.
   get backToMs() {
     const ms = Math.max(...this.openCursors.map(each => each.frontierMs));
@@ -130,6 +135,7 @@ export class RecordSearch {
     cursor.buffered.push(...found);
     cursor.before = response.nextBeforeOffset || "0";
     cursor.isEnded = !!response.ended;
+    cursor.isBlocked ??= BigInt(response.lastStableOffset ?? response.highWatermark ?? 0) < (response.highWatermark ?? 0);
     // The node may have scanned beyond the last match that it returned.
     cursor.frontierMs = found.length ? timeOf(found.at(-1)) : Number(response.searchedBackToMs ?? cursor.frontierMs);
     this.searchedBytes += Number(response.searchedBytes || 0);

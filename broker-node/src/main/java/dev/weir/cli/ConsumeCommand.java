@@ -102,7 +102,7 @@ final class ConsumeCommand extends ClientCommand {
             description = "The output format of each record. Default: ${DEFAULT-VALUE}")
     private String format = "%v\\n";
 
-    private volatile @Nullable ConsumeRecordSource activeSource;
+    private volatile @Nullable RecordPrintLoop activeLoop;
 
     /// The mutually exclusive options that select partitions.
     static final class PartitionSelection {
@@ -199,12 +199,19 @@ final class ConsumeCommand extends ClientCommand {
             }
             source = new StartOffsetRecordSource(new PartitionRecordSource(reader), startOffsets);
         }
-        activeSource = source;
+
         RecordPrintLoop.Formatter formatter =
                 isJsonOutput() ? RecordJsonFormatter::write : lineFormat::write;
         var loop =
                 new RecordPrintLoop(
-                        source, out, formatter, maxRecords, endOffsets, new ProgressLine(err()));
+                        source,
+                        out,
+                        formatter,
+                        maxRecords,
+                        endOffsets,
+                        new ProgressLine(err()),
+                        new OpenTransactionWatcher(client.admin()));
+        activeLoop = loop;
         var ended = new CountDownLatch(1);
         Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(loop, ended), "stop-consuming"));
         try (source) {
@@ -269,8 +276,8 @@ final class ConsumeCommand extends ClientCommand {
 
     @Override
     Optional<WaitReasonPrinter.Cause> waitingFor() {
-        var source = activeSource;
-        return source == null ? Optional.empty() : source.waitingFor();
+        var loop = activeLoop;
+        return loop == null ? Optional.empty() : loop.waitingFor();
     }
 
     @Override

@@ -98,8 +98,8 @@ final class ExplainCommand extends Subcommand.Group {
             name = "record",
             description =
                     "Shows the state of the record at an offset: readable, not yet committed (and"
-                            + " which replicas it is waiting for), deleted, compacted or never"
-                            + " written.",
+                        + " which replicas it is waiting for), behind an open transaction, aborted,"
+                        + " deleted, compacted or never written.",
             footer = {
                 "",
                 "Examples:",

@@ -12,9 +12,10 @@ import java.io.OutputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /// The main loop of `weir consume`, which polls a source and writes its records to the output until
-/// a limit is reached or it is stopped. Not thread-safe, except for [#stop].
+/// a limit is reached or it is stopped. Not thread-safe, except for [#stop] and [#waitingFor].
 final class RecordPrintLoop {
 
     private static final Duration IDLE_POLL_TIMEOUT = Duration.ofSeconds(1);
@@ -30,6 +31,7 @@ final class RecordPrintLoop {
     private final long maxRecords;
     private final @Nullable Map<TopicPartition, Long> endOffsets;
     private final ProgressLine progress;
+    private final OpenTransactionWatcher transactions;
     private volatile boolean isStopped;
     private long written;
 
@@ -43,13 +45,20 @@ final class RecordPrintLoop {
             Formatter formatter,
             long maxRecords,
             @Nullable Map<TopicPartition, Long> endOffsets,
-            ProgressLine progress) {
+            ProgressLine progress,
+            OpenTransactionWatcher transactions) {
         this.source = source;
         this.out = out;
         this.formatter = formatter;
         this.maxRecords = maxRecords;
         this.endOffsets = endOffsets;
         this.progress = progress;
+        this.transactions = transactions;
+    }
+
+    /// Returns the reason why no records may arrive for a long time, if there is one. Thread-safe.
+    Optional<WaitReasonPrinter.Cause> waitingFor() {
+        return source.waitingFor().or(transactions::waitingFor);
     }
 
     /// Asks the loop to stop. Thread-safe.
@@ -70,9 +79,11 @@ final class RecordPrintLoop {
                     records = source.poll(IDLE_POLL_TIMEOUT);
                 }
                 if (!records.isEmpty()) {
+                    transactions.onRecords();
                     write(records);
                 } else if (endOffsets != null) {
                     source.removeCompleted(endOffsets);
+                    transactions.onIdle(endOffsets);
                 }
                 if (endOffsets != null) {
                     progress.update(() -> "consumed %,d records".formatted(written));

@@ -39,6 +39,7 @@ import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.Partition;
+import dev.weir.replica.core.BlockingTransaction;
 import dev.weir.replica.core.NotLeaderHint;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.ReplicaDiagnostics;
@@ -101,7 +102,7 @@ public record ExplainService(
                 caller,
                 CompletableFuture.completedFuture(target),
                 LeaderRequest.of(
-                        () -> atLeader(target, offset),
+                        () -> atLeader(target, offset, caller),
                         (node, context) -> ExplainCodec.call(peers, node, context, id, offset)),
                 failure -> withoutLeader(id, describe(failure)));
     }
@@ -148,7 +149,7 @@ public record ExplainService(
 
     /// Fails with `NOT_LEADER` if the local replica is not the leader.
     private CompletableFuture<PartitionExplanation> atLeader(
-            RouteTarget target, OptionalLong offset) {
+            RouteTarget target, OptionalLong offset, RequestContext caller) {
         var replica = resolver.replica(target.partition(), OptionalInt.empty());
         var leader =
                 replica.report()
@@ -163,7 +164,7 @@ public record ExplainService(
                                         throw new ApiException(target.errors().notLeader(hint));
                                     }
                                     return new LeaderReport.Available(
-                                            report,
+                                            visibleTo(caller, report),
                                             oldestFlushMs.getAsLong(),
                                             clockWarning.get(),
                                             replica.status().isCorrupt(),
@@ -177,6 +178,14 @@ public record ExplainService(
                             ? CompletableFuture.completedFuture(explain(facts))
                             : explainRecord(replica, facts, found.report(), offset.getAsLong());
                 });
+    }
+
+    /// Hides a transactional id that the caller may not describe.
+    private ReplicaDiagnostics visibleTo(RequestContext caller, ReplicaDiagnostics report) {
+        var id = report.blockingTransaction().map(BlockingTransaction::transactionalId).orElse("");
+        return id.isEmpty() || groups.access().mayDescribeTransactionalId(caller, id)
+                ? report
+                : report.withoutTransactionalId();
     }
 
     private CompletableFuture<PartitionExplanation> explainRecord(

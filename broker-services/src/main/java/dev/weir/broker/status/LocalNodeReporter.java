@@ -48,6 +48,8 @@ public record LocalNodeReporter(
     /// deadline.
     private static final long TIMEOUT_MS = 1_500;
 
+    private static final int MAX_SKIPPED_MARKERS = 4;
+
     /// Builds the report. Omits logs that have not been used since startup, because inspecting them
     /// would open them all.
     CompletableFuture<NodeReport> report() {
@@ -155,14 +157,28 @@ public record LocalNodeReporter(
         return partitions
                 .find(position.partition())
                 .filter(Partition::isLeader)
-                .map(partition -> partition.contentAt(position.offset()))
+                .map(partition -> firstContent(partition, position.offset(), MAX_SKIPPED_MARKERS))
                 .map(lookup -> lookup.handle((content, _) -> Math.max(0, timestampMs(content))))
                 .orElseGet(() -> CompletableFuture.completedFuture(0L));
+    }
+
+    /// Looks past transaction markers, at which consumers that commit the last record's offset plus
+    /// one come to rest. The age of a marker is not lag.
+    private static CompletableFuture<OffsetInspection> firstContent(
+            Partition partition, long offset, int maxSkips) {
+        return partition
+                .contentAt(offset)
+                .thenCompose(
+                        content ->
+                                content instanceof OffsetInspection.Control && maxSkips > 0
+                                        ? firstContent(partition, offset + 1, maxSkips - 1)
+                                        : CompletableFuture.completedFuture(content));
     }
 
     private static long timestampMs(@Nullable OffsetInspection content) {
         return switch (content) {
             case OffsetInspection.Stored(_, long timestampMs) -> timestampMs;
+            case OffsetInspection.Aborted(_, long timestampMs, _) -> timestampMs;
             case OffsetInspection.Undecodable(var batch) -> batch.maxTimestampMs();
             case null, default -> 0;
         };

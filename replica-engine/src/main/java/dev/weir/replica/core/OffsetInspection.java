@@ -10,6 +10,12 @@ public sealed interface OffsetInspection {
     /// @param timestampMs the record's timestamp
     record Stored(BatchHeader batch, long timestampMs) implements OffsetInspection {}
 
+    /// A record of an aborted transaction is stored at the offset.
+    ///
+    /// @param markerOffset the offset of the transaction's abort marker
+    record Aborted(BatchHeader batch, long timestampMs, long markerOffset)
+            implements OffsetInspection {}
+
     /// The offset belongs to a control batch, which is not delivered to consumers.
     record Control(BatchHeader batch) implements OffsetInspection {}
 

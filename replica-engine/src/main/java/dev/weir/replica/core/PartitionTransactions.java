@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.Optional;
 import java.util.SequencedMap;
 
 /// The transactions of a partition during one leader epoch. Hosts a [TransactionParticipant] on the
@@ -43,7 +45,11 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
     void recover() {
         acknowledgements.clear();
         recoveryEndOffset = Math.min(recoveryEndOffset, context.ends().appended());
-        participant.recover(context.log().openTransactions(), context.nowMs());
+        var open = new ArrayList<ProducerIdentity>();
+        for (var each : context.log().openTransactions()) {
+            open.add(new ProducerIdentity(each.producerId(), each.epoch()));
+        }
+        participant.recover(open, context.nowMs());
         isRecovering = participant.isRecovering();
     }
 
@@ -71,6 +77,17 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
     /// an application knows to be committed.
     boolean isRecovered() {
         return !isRecovering && context.highWatermark().offset() >= recoveryEndOffset;
+    }
+
+    /// Returns the open transaction that holds the last stable offset below the high watermark.
+    Optional<BlockingTransaction> blockingTransaction(long lastStableOffset, long nowMs) {
+        return context.log().openTransactions().stream()
+                .findFirst()
+                .filter(
+                        oldest ->
+                                oldest.firstOffset() <= lastStableOffset
+                                        && lastStableOffset < context.highWatermark().offset())
+                .flatMap(oldest -> participant.describe(oldest.producerId(), nowMs));
     }
 
     /// Sends the acknowledgements whose markers are committed.

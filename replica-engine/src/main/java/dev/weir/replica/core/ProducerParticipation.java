@@ -7,6 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.function.Supplier;
 
 /// The state of one producer id at a [TransactionParticipant]: its grant, its open transaction and
@@ -93,6 +95,19 @@ final class ProducerParticipation<W> {
 
     private boolean isOpen() {
         return openEpoch != NO_EPOCH;
+    }
+
+    /// Describes the open transaction, if there is one.
+    Optional<BlockingTransaction> describe(long nowMs) {
+        if (!isOpen()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new BlockingTransaction(
+                        new ProducerIdentity(producerId, openEpoch),
+                        grant == null ? "" : grant.transactionalId(),
+                        nowMs - openedAtMs,
+                        grant == null ? OptionalInt.empty() : OptionalInt.of(grant.timeoutMs())));
     }
 
     /// Adopts a transaction that was open in the storage. Its timeout starts again.

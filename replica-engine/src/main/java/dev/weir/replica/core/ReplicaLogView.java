@@ -3,6 +3,7 @@ package dev.weir.replica.core;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.producer.OpenTransaction;
 
 import java.util.List;
 
@@ -13,8 +14,8 @@ public interface ReplicaLogView extends ProducerStateView {
     /// Returns the partition that the log stores.
     TopicIdPartition partition();
 
-    /// Returns the producers that have a transaction without a marker, with its epoch.
-    List<ProducerIdentity> openTransactions();
+    /// Returns the transactions that have no marker, oldest first.
+    List<OpenTransaction> openTransactions();
 
     /// Returns the first retained offset.
     long logStartOffset();

@@ -4,6 +4,7 @@ package dev.weir.replica.core;
 import org.jspecify.annotations.Nullable;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /// The deterministic state machine of one partition replica. It makes all decisions about
@@ -142,10 +143,14 @@ public final class ReplicaStateMachine {
                 role,
                 view().startOffset(context.log().logStartOffset()),
                 context.highWatermark().offset(),
+                lastStableOffset,
                 ends.appended(),
                 context.durability(),
                 flushRejection != null || appendRejected,
-                epochState instanceof LeaderState leader ? leader.progress(nowMs) : List.of());
+                epochState instanceof LeaderState leader ? leader.progress(nowMs) : List.of(),
+                transactions == null
+                        ? Optional.empty()
+                        : transactions.blockingTransaction(lastStableOffset, nowMs));
     }
 
     private long deletedEnd() {

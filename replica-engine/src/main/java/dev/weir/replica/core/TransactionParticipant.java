@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Optional;
 import java.util.SequencedMap;
 
 /// The participant's side of the transaction protocol, for one leader epoch of one partition. It
@@ -176,6 +177,11 @@ public final class TransactionParticipant<W> {
     /// found. Such a transaction may have been committed long ago.
     public boolean isRecovering() {
         return active.values().stream().anyMatch(ProducerParticipation::isRecovering);
+    }
+
+    /// Describes a producer's open transaction, if it has one.
+    Optional<BlockingTransaction> describe(long producerId, long timeMs) {
+        return Optional.ofNullable(active.get(producerId)).flatMap(each -> each.describe(timeMs));
     }
 
     /// Removes all waiting writes, so that the host can fail them.

@@ -34,7 +34,7 @@ final class AbortedBatchFilter {
     }
 
     /// Returns whether a batch holds records of one of the aborted transactions.
-    boolean isAborted(RecordBatch batch) {
+    private boolean isAborted(RecordBatch batch) {
         if (!batch.isTransactional() || batch.isControl()) {
             return false;
         }

@@ -4,6 +4,7 @@ package dev.weir.replica.shell;
 import dev.weir.log.LogException;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.ReadResult;
+import dev.weir.log.producer.AbortedIndex;
 import dev.weir.record.CorruptBatchException;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordFormatException;
@@ -23,6 +24,7 @@ final class OffsetInspector {
         if (offset < startOffset) {
             return new OffsetInspection.Removed(startOffset);
         }
+        var aborted = log.abortedIndex();
         try {
             return switch (log.read(offset, 1, log.logEndOffset(), true)) {
                 case ReadResult.OutOfRange(long start, long end) ->
@@ -35,7 +37,7 @@ final class OffsetInspector {
                     try {
                         yield slice.sizeBytes() == 0
                                 ? absentAt(offset, log.logEndOffset())
-                                : inspectBatch(RecordBatch.at(slice.buffer(), 0), offset);
+                                : inspectBatch(RecordBatch.at(slice.buffer(), 0), offset, aborted);
                     } finally {
                         slice.release();
                     }
@@ -54,7 +56,8 @@ final class OffsetInspector {
                 : new OffsetInspection.Unwritten(logEnd);
     }
 
-    private static OffsetInspection inspectBatch(RecordBatch batch, long offset) {
+    private static OffsetInspection inspectBatch(
+            RecordBatch batch, long offset, AbortedIndex aborted) {
         if (batch.baseOffset() > offset) {
             return new OffsetInspection.Compacted(batch.baseOffset());
         }
@@ -65,7 +68,7 @@ final class OffsetInspector {
             while (records.hasNext()) {
                 var next = records.next();
                 if (next.offset() == offset) {
-                    return new OffsetInspection.Stored(headerOf(batch), next.timestampMs());
+                    return stored(batch, next.timestampMs(), aborted);
                 }
                 if (next.offset() > offset) {
                     return new OffsetInspection.Compacted(next.offset());
@@ -76,6 +79,17 @@ final class OffsetInspector {
             // The batch passed its CRC check when it was read, so this is not corruption on disk.
             return new OffsetInspection.Undecodable(headerOf(batch));
         }
+    }
+
+    private static OffsetInspection stored(
+            RecordBatch batch, long timestampMs, AbortedIndex aborted) {
+        for (var transaction : aborted.overlapping(batch.baseOffset(), batch.nextOffset())) {
+            if (batch.isTransactional() && transaction.producerId() == batch.producerId()) {
+                return new OffsetInspection.Aborted(
+                        headerOf(batch), timestampMs, transaction.markerOffset());
+            }
+        }
+        return new OffsetInspection.Stored(headerOf(batch), timestampMs);
     }
 
     private static OffsetInspection.BatchHeader headerOf(RecordBatch batch) {

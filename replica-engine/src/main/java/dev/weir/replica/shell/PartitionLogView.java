@@ -4,13 +4,12 @@ package dev.weir.replica.shell;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.producer.OpenTransaction;
 import dev.weir.log.producer.SequenceCheck;
 import dev.weir.replica.core.LogResetPoint;
-import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.ReplicaLogView;
 
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 
 /// Adapts a [PartitionLog] to the read-only [ReplicaLogView] interface that the replica state
@@ -31,12 +30,8 @@ record PartitionLogView(PartitionLog log) implements ReplicaLogView {
     }
 
     @Override
-    public List<ProducerIdentity> openTransactions() {
-        var open = new ArrayList<ProducerIdentity>();
-        for (var each : log.producers().openTransactions()) {
-            open.add(new ProducerIdentity(each.producerId(), each.epoch()));
-        }
-        return open;
+    public List<OpenTransaction> openTransactions() {
+        return log.producers().openTransactions();
     }
 
     @Override

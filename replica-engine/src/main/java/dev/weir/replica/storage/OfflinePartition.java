@@ -76,7 +76,8 @@ record OfflinePartition(
                 new ReplicaRole.Offline(
                         assignment.leaderId(), assignment.leaderEpoch(), reason, false, false);
         return CompletableFuture.completedFuture(
-                new ReplicaDiagnostics(role, 0, 0, 0, Durability.FSYNC, false, List.of()));
+                new ReplicaDiagnostics(
+                        role, 0, 0, 0, 0, Durability.FSYNC, false, List.of(), Optional.empty()));
     }
 
     @Override

@@ -3,6 +3,7 @@ package dev.weir.replica.core;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.producer.OpenTransaction;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.producer.SequenceCheck;
 
@@ -16,6 +17,10 @@ final class FakeLogQuery implements ReplicaLogView {
 
     private final ProducerStates producers;
     long startOffset;
+
+    /// The first offset of an open transaction.
+    long firstOpenOffset = Long.MAX_VALUE;
+
     LeaderEpochHistory epochs = LeaderEpochHistory.empty();
 
     FakeLogQuery(RecoveredLogState log, ProducerStates producers) {
@@ -38,7 +43,7 @@ final class FakeLogQuery implements ReplicaLogView {
     }
 
     @Override
-    public List<ProducerIdentity> openTransactions() {
+    public List<OpenTransaction> openTransactions() {
         return List.of();
     }
 
@@ -49,7 +54,7 @@ final class FakeLogQuery implements ReplicaLogView {
 
     @Override
     public long lastStableOffset(long highWatermark) {
-        return highWatermark;
+        return Math.min(highWatermark, firstOpenOffset);
     }
 
     @Override

@@ -65,6 +65,41 @@ class FollowerFetchTest {
     }
 
     @Test
+    void servesCommittedReadsOnlyBelowOwnLastStableOffset() {
+        var session = inSync();
+        follower.log.firstOpenOffset = 4;
+        push(session, 9, 0, 7);
+        follower.park("r", 4, true);
+
+        push(session, 9, 0, 8);
+        assertThat(checkFetch(0)).isEqualTo(new FetchDecision.Read(4));
+        assertThat(follower.completedFetches).isEmpty();
+        follower.log.firstOpenOffset = Long.MAX_VALUE;
+        push(session, 9, 0, 9);
+
+        assertThat(follower.completedFetches).containsEntry("r", new FetchDecision.Read(9));
+    }
+
+    @Test
+    void keepsLastStableOffsetWhileTruncationRebuildsProducerState() {
+        follower.log.firstOpenOffset = 4;
+        push(inSync(), 9, 0, 6);
+        follower.image(
+                assignment(OTHER, 6, 6, List.of(OTHER, NODE), List.of(OTHER, NODE)),
+                config(Durability.FSYNC, 1));
+        follower.receive(OTHER, new ReplicaMessage.Diverged(opened(), 6, 3, 7));
+        assertThat(follower.take(ReplicaEffect.TruncateTo.class)).hasSize(1);
+
+        follower.log.firstOpenOffset = Long.MAX_VALUE;
+        follower.tick(50);
+        assertThat(follower.replica.view().lastStableOffset()).isEqualTo(4);
+        follower.step(new ReplicaEvent.Failed("broken", true));
+        follower.step(new ReplicaEvent.Truncated(7));
+
+        assertThat(follower.replica.view().lastStableOffset()).isEqualTo(4);
+    }
+
+    @Test
     void redirectsToLeaderInsteadOfOutOfRange() {
         inSync();
 

@@ -3,6 +3,7 @@ package dev.weir.replica.core;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.producer.OpenTransaction;
 import dev.weir.log.producer.SequenceCheck;
 
 import org.jspecify.annotations.Nullable;
@@ -137,7 +138,7 @@ final class SimulatedReplicaNode implements ReplicaLogView {
     }
 
     @Override
-    public List<ProducerIdentity> openTransactions() {
+    public List<OpenTransaction> openTransactions() {
         return List.of();
     }
 

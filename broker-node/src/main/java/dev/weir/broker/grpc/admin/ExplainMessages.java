@@ -56,6 +56,8 @@ final class ExplainMessages {
         switch (result.content().orElse(null)) {
             case OffsetInspection.Stored(var batch, var timestampMs) ->
                     message.setBatch(batch(batch)).setTimestampMs(timestampMs);
+            case OffsetInspection.Aborted(var batch, var timestampMs, _) ->
+                    message.setBatch(batch(batch)).setTimestampMs(timestampMs);
             case OffsetInspection.Undecodable(var batch) -> message.setBatch(batch(batch));
             case OffsetInspection.Control(var batch) ->
                     message.setBatch(batch(batch).toBuilder().setControl(true));

@@ -29,10 +29,12 @@ public final class GroupFindings {
         MemberFindings.revoking(facts).ifPresent(findings::add);
         MemberFindings.withoutTopics(facts).ifPresent(findings::add);
         pendingOffsets(facts).ifPresent(findings::add);
-        findings.addAll(GroupLagFindings.of(facts).findings());
+        var lag = GroupLagFindings.of(facts);
+        findings.addAll(lag.findings());
         if (findings.isEmpty()) {
             findings.add(healthy(facts));
         }
+        lag.transactionFinding().ifPresent(findings::add);
         MemberFindings.standby(facts).ifPresent(findings::add);
         return findings;
     }
@@ -131,7 +133,7 @@ public final class GroupFindings {
                                         + " consumer can start there")
                         .withAdvice(
                                 "wait for the transaction's commit or timeout, or find the"
-                                    + " transactional id of this producer and abort it")
+                                        + " transactional id of this producer and abort it")
                         .withCommand("weir transaction list")
                         .withMeasure(Measure.DURATION_MS, ageMs));
     }

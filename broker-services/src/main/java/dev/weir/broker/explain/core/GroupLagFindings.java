@@ -32,6 +32,9 @@ final class GroupLagFindings {
     private final List<PartitionLag> unowned = new ArrayList<>();
     private final List<PartitionLag> lagging = new ArrayList<>();
 
+    /// The partitions that are read up to an open transaction, with the records behind it as lag.
+    private final List<PartitionLag> blocked = new ArrayList<>();
+
     /// The lag of one partition. The counts are upper bounds, because offsets can have gaps.
     ///
     /// @param lag the number of records that the group has not consumed
@@ -93,7 +96,38 @@ final class GroupLagFindings {
         }
         if (entry.lag > 0) {
             (isOwned ? lagging : unowned).add(entry);
+        } else if (committed.offset() == bounds.lastStableOffset()
+                && committed.offset() < bounds.highWatermark()) {
+            blocked.add(
+                    new PartitionLag(
+                            partition,
+                            name,
+                            committed,
+                            bounds.highWatermark() - committed.offset(),
+                            0));
         }
+    }
+
+    /// Returns the finding for partitions in which the group waits for an open transaction.
+    Optional<Finding> transactionFinding() {
+        if (blocked.isEmpty()) {
+            return Optional.empty();
+        }
+        blocked.sort(BY_LAG_DESCENDING);
+        return Optional.of(
+                Finding.of(
+                                FindingCode.GROUP_WAITS_FOR_TRANSACTION,
+                                List.of(),
+                                "the group has read up to an open transaction, which holds back "
+                                        + FindingText.records(totalLag(blocked))
+                                        + " in "
+                                        + FindingText.abbreviatedList(
+                                                blocked.stream()
+                                                        .map(PartitionLag::nameWithLag)
+                                                        .toList()))
+                        .withAdvice("if this lasts, check which transaction it is")
+                        .withCommand(explainCommand("partition", blocked.getFirst().partition))
+                        .withMeasure(Measure.RECORDS, totalLag(blocked)));
     }
 
     List<Finding> findings() {

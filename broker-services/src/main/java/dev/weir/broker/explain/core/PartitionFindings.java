@@ -30,11 +30,13 @@ public final class PartitionFindings {
                         ? Optional.of(ReassignmentFindings.of(facts))
                         : Optional.<Finding>empty();
         if (findings.isEmpty()
+                && !OpenTransactionFindings.isOverdue(facts)
                 && reassignment
                         .filter(each -> each.code() == FindingCode.REASSIGNMENT_BLOCKED)
                         .isEmpty()) {
             findings.add(healthy(facts));
         }
+        OpenTransactionFindings.of(facts).ifPresent(findings::add);
         reassignment.ifPresent(findings::add);
         return findings;
     }

@@ -11,7 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// Diagnoses the record at one offset of a partition, for `weir explain record`: whether it is
-/// readable, uncommitted, compacted, deleted, corrupt or not yet written.
+/// readable, uncommitted, behind a transaction, aborted, compacted, deleted, corrupt or not yet
+/// written.
 public final class RecordFindings {
 
     private RecordFindings() {}
@@ -29,10 +30,14 @@ public final class RecordFindings {
             OffsetInspection content) {
         var offsetText = "offset " + offset;
         return switch (content) {
-            case OffsetInspection.Stored(var batch, _) ->
+            case OffsetInspection.Stored(var batch, _) when offset < report.lastStableOffset() ->
+                    List.of(readable(offsetText, batch));
+            case OffsetInspection.Stored _ ->
                     offset < report.highWatermark()
-                            ? List.of(readable(offsetText, batch))
+                            ? notStable(facts, report, offsetText)
                             : notCommitted(facts, report, offset);
+            case OffsetInspection.Aborted(_, _, long markerOffset) ->
+                    List.of(aborted(offsetText, markerOffset));
             case OffsetInspection.Control _ ->
                     List.of(
                             Finding.of(
@@ -84,6 +89,38 @@ public final class RecordFindings {
                         + FindingText.records(batch.recordCount())
                         + " in leader epoch "
                         + batch.leaderEpoch());
+    }
+
+    private static Finding aborted(String offsetText, long markerOffset) {
+        return Finding.of(
+                        FindingCode.RECORD_ABORTED,
+                        List.of(),
+                        offsetText
+                                + " belongs to a transaction that was aborted at offset "
+                                + markerOffset
+                                + ", so only readers with the isolation level read_uncommitted get"
+                                + " it")
+                .withMeasure(Measure.OFFSET, markerOffset);
+    }
+
+    private static List<Finding> notStable(
+            PartitionFacts facts, ReplicaDiagnostics report, String offsetText) {
+        var findings = new ArrayList<Finding>();
+        findings.add(
+                Finding.of(
+                                FindingCode.RECORD_NOT_STABLE,
+                                List.of(),
+                                offsetText
+                                        + " is replicated, but readers of committed records do not"
+                                        + " get it yet: the transaction that begins at offset "
+                                        + report.lastStableOffset()
+                                        + (report.blockingTransaction().isPresent()
+                                                ? " is open"
+                                                : " has no replicated marker"))
+                        .withMeasure(Measure.OFFSET, report.lastStableOffset()));
+        OpenTransactionFindings.of(facts).ifPresent(findings::add);
+        findings.addAll(PartitionFindings.problems(facts));
+        return findings;
     }
 
     private static List<Finding> notCommitted(

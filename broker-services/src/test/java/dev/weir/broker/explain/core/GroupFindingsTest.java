@@ -142,6 +142,19 @@ class GroupFindingsTest {
     }
 
     @Test
+    void recordsBehindOpenTransactionAreNotLag() {
+        long member = groups.join("t");
+        bounds.put(partition("t", 0), new LogBounds(0, 20, 7));
+        commit(member, 0, 7);
+
+        assertThat(codes())
+                .containsExactly(
+                        FindingCode.GROUP_HEALTHY, FindingCode.GROUP_WAITS_FOR_TRANSACTION);
+        assertThat(findings().getLast().cause()).contains("13 records in t-0");
+        assertThat(findings().getLast().command()).isEqualTo("weir explain partition t 0");
+    }
+
+    @Test
     void reportsStandbyMembers() {
         for (int i = 0; i < 3; i++) {
             groups.join("t");

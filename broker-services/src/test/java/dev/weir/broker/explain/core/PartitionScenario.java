@@ -18,6 +18,7 @@ import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
+import dev.weir.replica.core.BlockingTransaction;
 import dev.weir.replica.core.Durability;
 import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.core.ReplicaProgress;
@@ -59,6 +60,8 @@ final class PartitionScenario {
     ReplicaRole role = new ReplicaRole.Leader(1, 3, 0);
     Durability durability = Durability.FSYNC;
     long highWatermark = 100;
+    long lastStableOffset = Long.MAX_VALUE;
+    Optional<BlockingTransaction> blockingTransaction = Optional.empty();
     long logEnd = 100;
     boolean isFull;
     boolean isCorrupt;
@@ -159,7 +162,15 @@ final class PartitionScenario {
 
     ReplicaDiagnostics report() {
         return new ReplicaDiagnostics(
-                role, LOG_START, highWatermark, logEnd, durability, isFull, replicas);
+                role,
+                LOG_START,
+                highWatermark,
+                Math.min(highWatermark, lastStableOffset),
+                logEnd,
+                durability,
+                isFull,
+                replicas,
+                blockingTransaction);
     }
 
     private ClusterImage image() {
